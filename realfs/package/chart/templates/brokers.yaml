@@ -1,0 +1,143 @@
+{{- $name := .Release.Name }}
+{{- $repository := required "set image.repository to where you have pushed the image" .Values.image.repository }}
+{{- if not (or .Values.secret .Values.insecure) }}
+  {{- fail "set secret to a Secret with users, tls.crt and tls.key, or set insecure=true" }}
+{{- end }}
+{{- range list "data" "listen" "http" "advertise" "pair" "pair-listen" "replicate" "users" "tls-cert" "tls-key" }}
+  {{- if hasKey $.Values.settings . }}
+    {{- fail (printf "the chart chooses settings.%s; take it out" .) }}
+  {{- end }}
+{{- end }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "plimsoll.brokerLabels" . | nindent 4 }}
+spec:
+  serviceName: {{ $name }}-pods
+  replicas: {{ if .Values.pair.store }}2{{ else }}1{{ end }}
+  # The second pod may be the one with the newest data, so it must not wait for the first.
+  podManagementPolicy: Parallel
+  # The primary learns a moment later that its standby is ready, and must know it when it is stopped.
+  minReadySeconds: 5
+  selector:
+    matchLabels: {{- include "plimsoll.brokerLabels" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "plimsoll.brokerLabels" . | nindent 8 }}
+    spec:
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 300
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ . }}
+      {{- end }}
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      {{- if .Values.pair.store }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "plimsoll.brokerLabels" . | nindent 18 }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10717
+        runAsGroup: 10717
+        fsGroup: 10717
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: broker
+          image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          args:
+            - serve
+            - --data=/data/plimsoll
+            - --listen=0.0.0.0:7717
+            - --advertise=$(POD_NAME).{{ include "plimsoll.domain" . }}:7717
+            # The probes come from the node, and HTTP has no TLS. Port 7717 has it whenever there is a secret.
+            - --http=0.0.0.0:7718
+            - --insecure
+            {{- if .Values.exposeHttp }}
+            {{- $inNamespace := printf "%s.%s" $name .Release.Namespace }}
+            {{- range list $name $inNamespace (print $inNamespace ".svc") (print $inNamespace ".svc." .Values.clusterDomain) }}
+            - --http-allow-host={{ . }}
+            {{- end }}
+            {{- end }}
+            {{- if .Values.secret }}
+            - --users=/secret/users
+            - --tls-cert=/secret/tls.crt
+            - --tls-key=/secret/tls.key
+            {{- end }}
+            {{- with .Values.pair.store }}
+            - {{ print "--pair=" . | quote }}
+            - --replicate=direct
+            {{- end }}
+            {{- range $setting, $value := .Values.settings }}
+            {{- /* Helm would write a large number with an exponent. */}}
+            - {{ print "--" $setting "=" (ternary $value (int64 $value) (kindIs "string" $value)) | quote }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+          {{- with .Values.pair.credentials }}
+          envFrom:
+            - secretRef:
+                name: {{ . }}
+          {{- end }}
+          ports:
+            - { name: clients, containerPort: 7717 }
+            - { name: http, containerPort: 7718 }
+            {{- if .Values.pair.store }}
+            - { name: link, containerPort: 7719 }
+            {{- end }}
+          # A standby counts once it could take over, so a rolling update never stops the only broker that can serve.
+          readinessProbe:
+            httpGet: { path: "/readyz?standby=ok", port: http }
+            periodSeconds: 2
+          livenessProbe:
+            httpGet: { path: /healthz, port: http }
+            timeoutSeconds: 5
+            failureThreshold: 12
+          resources: {{ toJson .Values.resources }}
+          securityContext: {{- include "plimsoll.containerSecurity" . | nindent 12 }}
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            {{- if .Values.secret }}
+            - { name: secret, mountPath: /secret, readOnly: true }
+            {{- end }}
+      {{- with .Values.secret }}
+      volumes:
+        - name: secret
+          secret:
+            secretName: {{ . }}
+            defaultMode: 288 # 0440
+      {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.volume.storageClass }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.volume.size }}
+{{- if .Values.pair.store }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+  labels: {{- include "plimsoll.brokerLabels" . | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "plimsoll.brokerLabels" . | nindent 6 }}
+{{- end }}

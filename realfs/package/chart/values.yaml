@@ -1,0 +1,38 @@
+image:
+  # Where you have pushed the image plimsoll. There is no default, because none is published.
+  repository: ""
+  # By default the chart's version.
+  tag: ""
+imagePullSecrets: []
+
+# A Secret with the keys users, tls.crt and tls.key. The certificate must be valid for the service's name, and for
+# *.NAME-pods.NAMESPACE.svc.CLUSTER_DOMAIN.
+secret: ""
+# Run without that Secret. Everybody in the cluster may then do everything.
+insecure: false
+
+pair:
+  # With an object store, such as s3://bucket/prefix, two brokers run as a pair with --replicate direct.
+  store: ""
+  # A Secret with the store's variables, such as AWS_ACCESS_KEY_ID.
+  credentials: ""
+  # HAProxy leads the service to the primary.
+  proxyImage: docker.io/library/haproxy:3.2
+
+# Further settings of `plimsoll serve`, such as retain-age: 7d.
+settings: {}
+
+volume:
+  size: 10Gi
+  # By default the cluster's.
+  storageClass: ""
+
+# Add the web page and the HTTP API to the service. They have no TLS.
+exposeHttp: false
+
+# The broker takes half of a memory limit as its --memory.
+resources: {}
+serviceAccountName: ""
+nodeSelector: {}
+tolerations: []
+clusterDomain: cluster.local

@@ -1,0 +1,212 @@
+"""Installs the chart into a real kube-apiserver, and runs the pair that it describes: `chart.py PACKAGES SCRATCH`.
+
+No kubelet runs. The pods are containers in network namespaces, and this file restarts them as a StatefulSet would.
+"""
+
+import json
+import os
+import subprocess
+import sys
+import threading
+import time
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+from confluent_kafka import Consumer
+from container import Container, run, wait_until
+
+PACKAGES, SCRATCH = map(Path, sys.argv[1:])
+[CHART] = PACKAGES.glob("plimsoll-*.tgz")
+[IMAGE] = PACKAGES.glob("plimsoll-[0-9]*-amd64.image.tar")
+# This namespace has the bridge, and on it the DNS server, the store and the proxy.
+BRIDGE = "10.0.0.1"
+DOMAIN = "shop-pods.default.svc.cluster.local"
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def in_background(name, *command):
+    with open(SCRATCH / f"{name}.log", "w") as log:
+        return subprocess.Popen([str(word) for word in command], stdout=log, stderr=log)
+
+
+def succeeds(*command):
+    return subprocess.run(command, capture_output=True).returncode == 0
+
+
+def start_apiserver():
+    key, tokens = SCRATCH / "accounts.pem", SCRATCH / "tokens"
+    run("openssl", "genrsa", "-out", key)
+    tokens.write_text("test,admin,1,system:masters\n")
+    etcd = in_background("etcd", "etcd", "--data-dir", SCRATCH / "etcd")
+    server = in_background(
+        "apiserver", "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1",
+        f"--advertise-address={BRIDGE}", f"--cert-dir={SCRATCH}/apiserver", f"--token-auth-file={tokens}",
+        f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
+        "--service-account-issuer=https://127.0.0.1", "--service-cluster-ip-range=10.96.0.0/24")
+    os.environ["KUBECONFIG"] = str(SCRATCH / "kubeconfig")
+    os.environ["HOME"] = str(SCRATCH)
+    run("kubectl", "config", "set-cluster", "test", "--server=https://127.0.0.1:6443", "--insecure-skip-tls-verify")
+    run("kubectl", "config", "set-credentials", "test", "--token=test")
+    run("kubectl", "config", "set-context", "test", "--cluster=test", "--user=test")
+    run("kubectl", "config", "use-context", "test")
+    wait_until("the API server", lambda: succeeds("kubectl", "get", "namespace", "default"))
+    run("kubectl", "label", "namespace", "default", "pod-security.kubernetes.io/warn=restricted")
+    return [server, etcd]
+
+
+def install():
+    """Returns the pair's StatefulSet and HAProxy's settings, as the API server has stored them."""
+    image = "--set=image.repository=registry.example/plimsoll"
+    pair = [image, "--set=secret=shop,pair.store=s3://plimsoll/chart,pair.credentials=store,exposeHttp=true",
+            "--set-json=settings={\"retain-age\":\"7d\",\"queue-messages\":1000000}"]
+    for name, values in [("alone", [image, "--set=insecure=true"]), ("shop", pair)]:
+        run("helm", "lint", "--strict", CHART, *values)
+        installed = subprocess.run(["helm", "install", name, CHART, *values], capture_output=True, text=True)
+        assert installed.returncode == 0 and "PodSecurity" not in installed.stderr, installed.stderr
+    run("helm", "upgrade", "alone", CHART, *pair)
+    for values, reason in [([], "image.repository"), ([image], "insecure=true"), ([*pair, "--set=pair.stor=x"], "stor"),
+                           ([*pair, "--set=settings.data=/x"], "settings.data"), ([*pair, "--set=volume.size=big"], "quantit")]:
+        refused = subprocess.run(["helm", "install", "wrong", CHART, *values], capture_output=True, text=True)
+        assert refused.returncode != 0 and reason in refused.stderr, refused.stderr
+    brokers = json.loads(run("kubectl", "get", "statefulset", "shop", "--output=json"))
+    proxy = json.loads(run("kubectl", "get", "configmap", "shop-proxy", "--output=json"))
+    print("the API server takes the chart, alone and as a pair")
+    return brokers["spec"], proxy["data"]["haproxy.cfg"]
+
+
+def make_secret():
+    secret = SCRATCH / "secret"
+    secret.mkdir()
+    run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=shop",
+        "-addext", f"subjectAltName=DNS:shop.default.svc,DNS:*.{DOMAIN}", "-addext", "basicConstraints=critical,CA:FALSE",
+        "-keyout", secret / "tls.key", "-out", secret / "tls.crt", stderr=subprocess.DEVNULL)
+    rights = ["--publish", "*", "--consume", "*", "--manage", "*"]
+    run(os.environ["PLIMSOLL_BIN"], "user", "add", "shop", "--users", secret / "users", *rights, input="horse\n")
+    return secret
+
+
+class Pod:
+    """Each start gets another IP address, as in Kubernetes."""
+
+    addresses = {}
+
+    def __init__(self, index, template, secret, dns):
+        self.name, self.dns, self.last_byte = f"shop-{index}", dns, 10 + 100 * index
+        [self.spec] = template["containers"]
+        run("ip", "netns", "add", self.name)
+        run("ip", "link", "add", self.name, "type", "veth", "peer", "name", "eth0", "netns", self.name)
+        run("ip", "link", "set", self.name, "master", "bridge", "up")
+        for device in ["lo", "eth0"]:
+            run("ip", "-n", self.name, "link", "set", device, "up")
+        files = {f"/secret/{file.name}": file.read_text() for file in secret.iterdir()}
+        files["/etc/resolv.conf"] = f"nameserver {BRIDGE}\n"
+        user = "{runAsUser}:{runAsGroup}".format(**template["securityContext"])
+        store = {name: value for name, value in os.environ.items() if name.startswith("AWS_")}
+        self.container = Container(IMAGE, SCRATCH, user=user, read_only=True, files=files, network=self.name, environment=store)
+
+    def start(self):
+        self.last_byte += 1
+        Pod.addresses[self.name] = f"10.0.0.{self.last_byte}"
+        run("ip", "-n", self.name, "address", "flush", "dev", "eth0")
+        run("ip", "-n", self.name, "address", "add", f"{Pod.addresses[self.name]}/24", "dev", "eth0")
+        records = [f"{address} {name}.{DOMAIN}\n" for name, address in Pod.addresses.items()]
+        (SCRATCH / "records").write_text("".join([*records, f"{BRIDGE} shop.default.svc\n"]))
+        run("kill", "-HUP", self.dns.pid)
+        self.container.start([argument.replace("$(POD_NAME)", self.name) for argument in self.spec["args"]])
+
+    def answers(self, path):
+        assert self.container.process.poll() is None, self.container.output()
+        try:
+            return HTTP.open(f"http://{Pod.addresses[self.name]}:7718{path}", timeout=1).status == 200
+        except (urllib.error.URLError, OSError):
+            return False
+
+    def wait_until_ready(self):
+        for probe in ["readinessProbe", "livenessProbe"]:
+            wait_until(f"the {probe} of {self.name}", lambda probe=probe: self.answers(self.spec[probe]["httpGet"]["path"]))
+
+
+class Shop(threading.Thread):
+    """Publishes numbered orders through the service, with the default settings of `pub --retry`."""
+
+    def __init__(self, secret):
+        super().__init__(daemon=True)
+        self.count, self.longest_wait, self.goes_on = 0, 0.0, True
+        self.command = [os.environ["PLIMSOLL_BIN"], "pub", "--retry", "--address", "shop.default.svc:7717", "--user", "shop",
+                        "--ca", secret / "tls.crt"]
+
+    def run(self):
+        while self.goes_on:
+            began = time.monotonic()
+            run(*self.command, "--id", self.count, self.count, env={"PLIMSOLL_PASSWORD": "horse"})
+            self.longest_wait = max(self.longest_wait, time.monotonic() - began)
+            self.count += 1
+            time.sleep(0.1)
+
+    def wait_for_progress(self):
+        before = self.count
+        wait_until("more orders", lambda: self.count > before + 3 or not self.is_alive(), 120)
+        assert self.is_alive()
+
+
+def read_with_kafka(secret, count):
+    consumer = Consumer({
+        "bootstrap.servers": "shop.default.svc:7717", "group.id": "billing", "auto.offset.reset": "earliest",
+        "security.protocol": "SASL_SSL", "ssl.ca.location": str(secret / "tls.crt"),
+        "sasl.mechanism": "SCRAM-SHA-256", "sasl.username": "shop", "sasl.password": "horse"})
+    consumer.subscribe(["default"])
+    values = [message.value() for message in consumer.consume(count + 1, 10)]
+    assert values == [str(number).encode() for number in range(count)], values
+
+
+def roll(pods, spec, shop):
+    """From the highest number down, each pod is stopped, and the next waits until it has been ready for a while."""
+    for pod in reversed(pods):
+        was_primary = pod.answers("/readyz")
+        pod.container.stop()
+        assert ("HANDED_OVER" in pod.container.output()) == was_primary, pod.container.output()
+        pod.start()
+        pod.wait_until_ready()
+        time.sleep(spec["minReadySeconds"])
+        shop.wait_for_progress()
+
+
+def run_pair(spec, proxy):
+    secret = make_secret()
+    (SCRATCH / "records").touch()
+    dns = in_background("dns", "dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/#/",
+                        f"--addn-hosts={SCRATCH}/records")
+    wait_until("DNS", lambda: "read " in (SCRATCH / "dns.log").read_text())
+    (SCRATCH / "resolv.conf").write_text(f"nameserver {BRIDGE}\n")
+    run("mount", "--bind", SCRATCH / "resolv.conf", "/etc/resolv.conf")
+    (SCRATCH / "haproxy.cfg").write_text(proxy.replace("maxconn 20000", "maxconn 200"))
+    in_background("haproxy", "haproxy", "-W", "-db", "-f", SCRATCH / "haproxy.cfg")
+    pods = [Pod(index, spec["template"]["spec"], secret, dns) for index in range(spec["replicas"])]
+    for pod in pods:
+        pod.start()
+    for pod in pods:
+        pod.wait_until_ready()
+    shop = Shop(secret)
+    shop.start()
+    shop.wait_for_progress()
+    # The first roll ends with the second pod as the primary, so the next one begins with a hand-over.
+    for _ in range(2):
+        roll(pods, spec, shop)
+    print(f"two rolling restarts: the longest wait for a publish was {shop.longest_wait:.1f} s")
+    [primary] = [pod for pod in pods if pod.answers("/readyz")]
+    primary.container.kill()
+    shop.wait_for_progress()
+    primary.start()
+    primary.wait_until_ready()
+    shop.goes_on = False
+    shop.join()
+    read_with_kafka(secret, shop.count)
+    print(f"and a kill of the primary: {shop.longest_wait:.1f} s; each of {shop.count} orders is there once")
+
+
+servers = start_apiserver()
+rendered = install()
+for server in servers:
+    server.kill()
+run_pair(*rendered)

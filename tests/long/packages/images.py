@@ -1,0 +1,158 @@
+"""Runs the images in PACKAGES: `images.py PACKAGES SCRATCH`."""
+
+import os
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+from confluent_kafka import Consumer, Producer
+from confluent_kafka.admin import AdminClient
+from container import Container, wait_until
+
+PACKAGES, SCRATCH = map(Path, sys.argv[1:])
+HOST_PORT = 32768
+
+
+def image(name, architecture="amd64"):
+    [archive] = PACKAGES.glob(f"{name}-[0-9]*-{architecture}.image.tar")
+    return archive
+
+
+def plain_image_keeps_messages(architecture, user):
+    container = Container(image("plimsoll", architecture), SCRATCH, user=user, read_only=True)
+    assert not container.is_healthy()
+    container.start()
+    container.wait_until_healthy()
+    assert "DURABLE" in container.execute("/plimsoll", "pub", "order 17", "order 18")
+    container.kill()
+    container.start()
+    container.wait_until_healthy()
+    assert container.execute("/plimsoll", "consume", "--address", "localhost:7717") == "order 17\norder 18\n"
+    container.stop()
+    assert (container.directory / "volume/plimsoll/topics").is_dir()
+    assert (container.root / "etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
+    print(f"plimsoll, {architecture}, as {user}: ok")
+
+
+def told(bootstrap):
+    [broker] = AdminClient({"bootstrap.servers": bootstrap}).list_topics(timeout=20).brokers.values()
+    return f"{broker.host}:{broker.port}"
+
+
+def publish_and_read(bootstrap, expected):
+    producer = Producer({"bootstrap.servers": bootstrap})
+    producer.produce("orders", expected[-1], partition=0)
+    assert producer.flush(20) == 0
+    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "test", "auto.offset.reset": "earliest",
+                         "enable.auto.commit": False})
+    consumer.subscribe(["orders"])
+    assert [message.value() for message in consumer.consume(len(expected), 20)] == expected
+    consumer.close()
+
+
+def module_starts_it(name, listeners, ports, script, awaited):
+    """A module of Testcontainers starts a shell that waits, and copies in a script once it knows the published port."""
+    outer, inner = ports
+    environment = {"KAFKA_LISTENERS": listeners, "KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR": "1", "KAFKA_NODE_ID": "1",
+                   "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"}
+    container = Container(image("plimsoll-kafka"), SCRATCH, environment=environment)
+    path, shell, lines = script
+    container.start(["sh", "-c", f"while [ ! -f {path} ]; do sleep 0.1; done; {shell} {path}"])
+    forward = ["socat", f"TCP-LISTEN:{HOST_PORT},reuseaddr,fork", f"TCP:127.0.0.1:{outer}"]
+    with subprocess.Popen(forward) as published:
+        advertised = f"PLAINTEXT://localhost:{HOST_PORT},BROKER://$(hostname -i | cut -d' ' -f1):{inner}"
+        container.write(path, "\n".join(["#!/bin/bash", f"export KAFKA_ADVERTISED_LISTENERS={advertised}", *lines]), 0o755)
+        if awaited:
+            wait_until(awaited, lambda: awaited in container.output() or container.process.poll() is not None)
+        container.wait_until_healthy()
+        assert told(f"127.0.0.1:{HOST_PORT}") == f"localhost:{HOST_PORT}"
+        assert told(f"127.0.0.1:{inner}") == f"127.0.0.1:{inner}"
+        publish_and_read(f"127.0.0.1:{HOST_PORT}", [b"order 17"])
+        assert "not found" not in container.output(), container.output()
+        published.terminate()
+    container.kill()
+    print(f"plimsoll-kafka, with the steps of {name}: ok")
+
+
+def modules_start_it():
+    confluent = "/etc/confluent/docker"
+    java = "PLAINTEXT://:9092,BROKER://:9093,CONTROLLER://:9094"
+    others = "PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092"
+    with_controller = f"{others},CONTROLLER://0.0.0.0:9094"
+    running = "Transitioning from RECOVERY to RUNNING"
+    format_storage = [f"sed -i /KAFKA_ZOOKEEPER_CONNECT/d {confluent}/configure",
+                      f"echo 'kafka-storage format -t \"$(kafka-storage random-uuid)\"' >>{confluent}/configure"]
+    zookeeper = ["echo clientPort=2181 >zookeeper.properties", "zookeeper-server-start zookeeper.properties &"]
+    skip_checks = [f"echo >{confluent}/ensure"]
+    launch = [f". {confluent}/bash-config", f"{confluent}/configure", f"{confluent}/launch"]
+    in_tmp = "/tmp/testcontainers_start.sh"
+    module_starts_it("Java", java, (9092, 9093), (in_tmp, "", ["/etc/kafka/docker/run"]), running)
+    module_starts_it("Java for Confluent", java, (9092, 9093), (in_tmp, "", [f"{confluent}/run"]), running)
+    script = ("/usr/sbin/testcontainers_start.sh", "bash", format_storage + skip_checks + launch)
+    module_starts_it("Go", with_controller, (9093, 9092), script, running)
+    script = ("/tc-start.sh", "sh", zookeeper + launch)
+    module_starts_it("Python", others, (9093, 9092), script, "[KafkaServer id=1] started")
+    script = ("/tc-start.sh", "sh", format_storage + launch)
+    module_starts_it("Python with KRaft", with_controller, (9093, 9092), script, "Kafka Server started")
+    module_starts_it("Node.js", others, (9093, 9092), (in_tmp, "", [*skip_checks, *zookeeper, f"{confluent}/run"]), None)
+
+
+def compose_file_keeps_working():
+    environment = {
+        "KAFKA_ADVERTISED_LISTENERS": "PLAINTEXT://kafka:29092, HOST://localhost:9092",
+        "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,SSL:SSL",
+        "KAFKA_CFG_NUM_PARTITIONS": "3",
+        "KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181",
+    }
+    container = Container(image("plimsoll-kafka"), SCRATCH, user="1000:1000", read_only=True, environment=environment)
+    container.start()
+    container.wait_until_healthy()
+    assert "these variables are ignored: KAFKA_ZOOKEEPER_CONNECT \n" in container.output(), container.output()
+    assert (told("127.0.0.1:29092"), told("127.0.0.1:9092")) == ("kafka:29092", "localhost:9092")
+    publish_and_read("localhost:9092", [b"order 17"])
+    container.kill()
+    container.start()
+    container.wait_until_healthy()
+    publish_and_read("localhost:9092", [b"order 17", b"order 18"])
+    assert len(AdminClient({"bootstrap.servers": "localhost:9092"}).list_topics(timeout=20).topics["orders"].partitions) == 3
+    container.stop()
+
+    container.environment = {"PATH": container.environment["PATH"]}
+    container.start()
+    container.wait_until_healthy()
+    assert told("127.0.0.1:9092") == "localhost:9092"
+    container.stop()
+    print("plimsoll-kafka, with the variables of a Compose file: ok")
+
+
+def mistakes_are_refused():
+    container = Container(image("plimsoll-kafka"), SCRATCH)
+    path = container.environment["PATH"]
+    for environment, reason in [
+        ({"KAFKA_LISTENERS": "SASL_PLAINTEXT://:9092"}, "sign-in or TLS"),
+        ({"KAFKA_LISTENERS": "a://:9092", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "A:ssl"}, "sign-in or TLS"),
+        ({"KAFKA_SSL_KEYSTORE_FILENAME": "a.jks"}, "KAFKA_SSL_KEYSTORE_FILENAME asks"),
+        ({"KAFKA_LISTENER_NAME_A_SCRAM-SHA-256_SASL_JAAS_CONFIG": "x"}, "sign-in or TLS"),
+        ({"KAFKA_OPTS": "-Djava.security.auth.login.config=/x"}, "sign-in or TLS"),
+        ({"KAFKA_CFG_AUTHORIZER_CLASS_NAME": "x"}, "sign-in or TLS"),
+        ({"KAFKA_CONTROLLER_QUORUM_VOTERS": "1@a:1,2@b:1"}, "several nodes"),
+        ({"KAFKA_LISTENERS": "CONTROLLER://:9093"}, "only a controller"),
+        ({"KAFKA_LISTENERS": "localhost:9092"}, "write NAME://host:port"),
+        ({"KAFKA_LISTENERS": "A://:1", "KAFKA_ADVERTISED_LISTENERS": "B://b:1"}, "has the listener B"),
+        ({"KAFKA_ADVERTISED_LISTENERS": "A://0.0.0.0:9092"}, "clients can connect to"),
+    ]:
+        container.environment = {"PATH": path, **environment}
+        container.start()
+        assert container.process.wait(20) == 2 and reason in container.output(), (environment, container.output())
+    print("plimsoll-kafka, with mistakes: ok")
+
+
+assert os.uname().machine == "x86_64", "the tests of the images need a machine with amd64"
+socket.sethostname("container")
+for user in ["0:0", "4711:4711"]:
+    plain_image_keeps_messages("amd64", user)
+modules_start_it()
+compose_file_keeps_working()
+mistakes_are_refused()
+plain_image_keeps_messages("arm64", "4711:4711")
