@@ -8,6 +8,8 @@ imagePullSecrets: []
 # A Secret with the keys users, tls.crt and tls.key. The certificate must be valid for the service's name, and for
 # *.NAME-pods.NAMESPACE.svc.CLUSTER_DOMAIN.
 secret: ""
+# Takes tls.crt and tls.key from another Secret, such as that of cert-manager.
+tlsSecret: ""
 # Run without that Secret. Everybody in the cluster may then do everything.
 insecure: false
 
@@ -18,10 +20,12 @@ pair:
   credentials: ""
   # HAProxy leads the service to the primary.
   proxyImage: docker.io/library/haproxy:3.2
+  proxyResources: {}
 
 # Further settings of `plimsoll serve`, such as retain-age: 7d.
 settings: {}
 
+# Kubernetes lets no upgrade change these.
 volume:
   size: 10Gi
   # By default the cluster's.
@@ -33,6 +37,9 @@ exposeHttp: false
 # The broker takes half of a memory limit as its --memory.
 resources: {}
 serviceAccountName: ""
+podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 clusterDomain: cluster.local

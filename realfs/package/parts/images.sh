@@ -34,10 +34,13 @@ stage_kafka_root() {
     install "$(program_of musl "$architecture")" "$root/usr/bin/plimsoll"
     install "$(find "$debian" -type f -path '*/bin/busybox')" "$root/bin/busybox"
     install "$(find "$debian" -type f -path '*/bin/bash-static')" "$root/bin/bash"
-    for name in sh awk cat chmod chown cut date echo false grep head hostname ls mkdir nc ps rm sed sleep sort tail \
-        test timeout touch tr true wget; do
+    # BusyBox's sh would run its own nc, whatever the PATH says.
+    ln -s bash "$root/bin/sh"
+    for name in awk cat chmod chown cut date echo false grep head hostname ls mkdir ps rm sed sleep sort tail \
+        test timeout touch tr true; do
         ln -s busybox "$root/bin/$name"
     done
+    install -t "$root/bin" "$here/kafka/nc"
     ln -s /bin/busybox "$root/usr/bin/env"
     install -t "$root/etc/kafka/docker" "$here"/kafka/{run,health,data-directory}
     # Testcontainers calls these, and appends to some, to prepare what only Kafka needs.

@@ -1,4 +1,6 @@
-"""Installs the chart into a real kube-apiserver, and runs the pair that it describes: `chart.py PACKAGES SCRATCH`.
+"""Installs the chart into a real kube-apiserver, and runs the pair that it describes.
+
+    chart.py PACKAGES SCRATCH alone|pair      how the release begins
 
 No kubelet runs. The pods are containers in network namespaces, and this file restarts them as a StatefulSet would.
 """
@@ -16,7 +18,7 @@ from pathlib import Path
 from confluent_kafka import Consumer
 from container import Container, run, wait_until
 
-PACKAGES, SCRATCH = map(Path, sys.argv[1:])
+PACKAGES, SCRATCH = map(Path, sys.argv[1:3])
 [CHART] = PACKAGES.glob("plimsoll-*.tgz")
 [IMAGE] = PACKAGES.glob("plimsoll-[0-9]*-amd64.image.tar")
 # This namespace has the bridge, and on it the DNS server, the store and the proxy.
@@ -64,11 +66,21 @@ def install():
         run("helm", "lint", "--strict", CHART, *values)
         installed = subprocess.run(["helm", "install", name, CHART, *values], capture_output=True, text=True)
         assert installed.returncode == 0 and "PodSecurity" not in installed.stderr, installed.stderr
-    run("helm", "upgrade", "alone", CHART, *pair)
-    for values, reason in [([], "image.repository"), ([image], "insecure=true"), ([*pair, "--set=pair.stor=x"], "stor"),
-                           ([*pair, "--set=settings.data=/x"], "settings.data"), ([*pair, "--set=volume.size=big"], "quantit")]:
-        refused = subprocess.run(["helm", "install", "wrong", CHART, *values], capture_output=True, text=True)
-        assert refused.returncode != 0 and reason in refused.stderr, refused.stderr
+    for name, values, reason in [
+        ("new", [], "image.repository"),
+        ("new", [image], "insecure=true"),
+        ("new", [*pair, "--set=pair.stor=x"], "stor"),
+        ("new", [*pair, "--set=pair.store=file:///data/store"], "/pair/store"),
+        ("new", [*pair, "--set=pair.store="], "set both"),
+        ("new", [*pair, "--set=settings.data=/x"], "settings.data"),
+        ("new", [*pair, "--set=settings.retain_age=1d"], "retain_age"),
+        ("new", [*pair, "--set=volume.size=50GB"], "/volume/size"),
+        ("alone", pair, "require-data=on"),
+        ("shop", [image, "--set=insecure=true"], "keep pair.store"),
+    ]:
+        refused = subprocess.run(["helm", "upgrade", "--install", name, CHART, *values], capture_output=True, text=True)
+        assert refused.returncode != 0 and reason in refused.stderr, (values, refused.stderr)
+    run("helm", "upgrade", "alone", CHART, *pair, "--set=settings.require-data=true,podLabels.team=shop,tlsSecret=other")
     brokers = json.loads(run("kubectl", "get", "statefulset", "shop", "--output=json"))
     proxy = json.loads(run("kubectl", "get", "configmap", "shop-proxy", "--output=json"))
     print("the API server takes the chart, alone and as a pair")
@@ -160,6 +172,29 @@ def read_with_kafka(secret, count):
     assert values == [str(number).encode() for number in range(count)], values
 
 
+def grow_into_pair(pods, shop):
+    """One broker has orders. The second pod comes first, finds an empty store, and must not serve."""
+    first, second = pods
+    arguments = first.spec["args"]
+    first.spec["args"] = [argument for argument in arguments if not argument.startswith(("--pair", "--replicate"))]
+    first.start()
+    first.wait_until_ready()
+    shop.start()
+    shop.wait_for_progress()
+    first.spec["args"] = second.spec["args"] = [*arguments, "--require-data=on"]
+    second.start()
+    time.sleep(5)
+    assert "READY address" not in second.container.output(), second.container.output()
+    first.container.stop()
+    first.start()
+    first.wait_until_ready()
+    shop.wait_for_progress()
+    # The kubelet starts a container again that has ended.
+    if second.container.process.poll() is not None:
+        second.start()
+    second.wait_until_ready()
+
+
 def roll(pods, spec, shop):
     """From the highest number down, each pod is stopped, and the next waits until it has been ready for a while."""
     for pod in reversed(pods):
@@ -172,7 +207,7 @@ def roll(pods, spec, shop):
         shop.wait_for_progress()
 
 
-def run_pair(spec, proxy):
+def run_pair(spec, proxy, begins_alone):
     secret = make_secret()
     (SCRATCH / "records").touch()
     dns = in_background("dns", "dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/#/",
@@ -183,12 +218,15 @@ def run_pair(spec, proxy):
     (SCRATCH / "haproxy.cfg").write_text(proxy.replace("maxconn 20000", "maxconn 200"))
     in_background("haproxy", "haproxy", "-W", "-db", "-f", SCRATCH / "haproxy.cfg")
     pods = [Pod(index, spec["template"]["spec"], secret, dns) for index in range(spec["replicas"])]
-    for pod in pods:
-        pod.start()
-    for pod in pods:
-        pod.wait_until_ready()
     shop = Shop(secret)
-    shop.start()
+    if begins_alone:
+        grow_into_pair(pods, shop)
+    else:
+        for pod in pods:
+            pod.start()
+        for pod in pods:
+            pod.wait_until_ready()
+        shop.start()
     shop.wait_for_progress()
     # The first roll ends with the second pod as the primary, so the next one begins with a hand-over.
     for _ in range(2):
@@ -209,4 +247,4 @@ servers = start_apiserver()
 rendered = install()
 for server in servers:
     server.kill()
-run_pair(*rendered)
+run_pair(*rendered, begins_alone=sys.argv[3] == "alone")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from confluent_kafka import Consumer, Producer
 from confluent_kafka.admin import AdminClient
-from container import Container, wait_until
+from container import Container, run, wait_until
 
 PACKAGES, SCRATCH = map(Path, sys.argv[1:])
 HOST_PORT = 32768
@@ -126,6 +126,26 @@ def compose_file_keeps_working():
     print("plimsoll-kafka, with the variables of a Compose file: ok")
 
 
+def messages_are_in_the_mounted_volume():
+    for mounted, variables in [
+        ("/bitnami/kafka/data", {"KAFKA_CFG_ADVERTISED_LISTENERS": "PLAINTEXT://localhost:29092"}),
+        ("/tmp/kraft-combined-logs", {"KAFKA_LISTENERS": "PLAINTEXT://localhost:9092"}),
+        ("/var/lib/kafka/data", {"KAFKA_LOG_DIRS": "/tmp/kraft-combined-logs"}),
+        ("/logs", {"KAFKA_LOG_DIRS": "/logs/one,/logs/two"}),
+    ]:
+        container = Container(image("plimsoll-kafka"), SCRATCH, environment=variables)
+        volume = container.directory / "mounted"
+        run("mkdir", "-p", volume, container.root / mounted[1:])
+        run("mount", "--bind", volume, container.root / mounted[1:])
+        container.start()
+        container.wait_until_healthy()
+        container.execute("sh", "-c", "nc -z localhost 9092 && nc -w 1 -vz 127.0.0.1 9092 && ! nc -z localhost 1 2>/dev/null")
+        assert "DURABLE" in container.execute("plimsoll", "pub", "order 17")
+        container.stop()
+        assert list(volume.glob("**/plimsoll/topics")), (mounted, container.output())
+    print("plimsoll-kafka, with the volumes of other images: ok")
+
+
 def mistakes_are_refused():
     container = Container(image("plimsoll-kafka"), SCRATCH)
     path = container.environment["PATH"]
@@ -154,5 +174,6 @@ for user in ["0:0", "4711:4711"]:
     plain_image_keeps_messages("amd64", user)
 modules_start_it()
 compose_file_keeps_working()
+messages_are_in_the_mounted_volume()
 mistakes_are_refused()
 plain_image_keeps_messages("arm64", "4711:4711")

@@ -1,5 +1,9 @@
 """pytest runs these where the wheel is installed."""
 
+import os
+import socket
+import subprocess
+import sys
 import time
 
 import pytest
@@ -28,9 +32,20 @@ def test_each_test_begins_with_empty_streams(plimsoll_broker):
 def test_the_variables_of_a_real_broker_have_no_effect(monkeypatch, tmp_path):
     monkeypatch.setenv("PLIMSOLL_COPY", str(tmp_path / "copy"))
     began = time.monotonic()
-    with Broker():
+    with Broker("--partitions", 3):
         print(f"a start took {time.monotonic() - began:.3f} s")
         assert not (tmp_path / "copy").exists()
+
+
+def test_no_broker_outlives_a_killed_python(tmp_path):
+    code = "import os, plimsoll_broker; broker = plimsoll_broker.Broker(); print(broker.port, flush=True); os.kill(os.getpid(), 9)"
+    child = subprocess.run([sys.executable, "-c", code], env={**os.environ, "TMPDIR": str(tmp_path)}, stdout=subprocess.PIPE)
+    deadline = time.monotonic() + 20
+    while list(tmp_path.iterdir()):
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.1", int(child.stdout)))
 
 
 def test_a_wrong_flag_is_named():

@@ -1,13 +1,6 @@
 {{- $name := .Release.Name }}
 {{- $repository := required "set image.repository to where you have pushed the image" .Values.image.repository }}
-{{- if not (or .Values.secret .Values.insecure) }}
-  {{- fail "set secret to a Secret with users, tls.crt and tls.key, or set insecure=true" }}
-{{- end }}
-{{- range list "data" "listen" "http" "advertise" "pair" "pair-listen" "replicate" "users" "tls-cert" "tls-key" }}
-  {{- if hasKey $.Values.settings . }}
-    {{- fail (printf "the chart chooses settings.%s; take it out" .) }}
-  {{- end }}
-{{- end }}
+{{- include "plimsoll.checks" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -25,7 +18,12 @@ spec:
   template:
     metadata:
       labels: {{- include "plimsoll.brokerLabels" . | nindent 8 }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      annotations: {{ toJson .Values.podAnnotations }}
     spec:
+      priorityClassName: {{ .Values.priorityClassName | quote }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 300
       {{- with .Values.serviceAccountName }}
@@ -78,7 +76,7 @@ spec:
             {{- end }}
             {{- range $setting, $value := .Values.settings }}
             {{- /* Helm would write a large number with an exponent. */}}
-            - {{ print "--" $setting "=" (ternary $value (int64 $value) (kindIs "string" $value)) | quote }}
+            - {{ print "--" $setting "=" (ternary (int64 $value) $value (kindIs "float64" $value)) | quote }}
             {{- end }}
           env:
             - name: POD_NAME
@@ -114,9 +112,15 @@ spec:
       {{- with .Values.secret }}
       volumes:
         - name: secret
-          secret:
-            secretName: {{ . }}
+          projected:
             defaultMode: 288 # 0440
+            sources:
+              - secret:
+                  name: {{ . }}
+                  items: [{ key: users, path: users }]
+              - secret:
+                  name: {{ $.Values.tlsSecret | default . }}
+                  items: [{ key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }]
       {{- end }}
   volumeClaimTemplates:
     - metadata:

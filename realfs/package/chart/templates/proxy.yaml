@@ -73,6 +73,7 @@ spec:
             - { name: http, containerPort: 7718 }
           readinessProbe:
             tcpSocket: { port: http }
+          resources: {{ toJson .Values.pair.proxyResources }}
           securityContext: {{- include "plimsoll.containerSecurity" . | nindent 12 }}
           volumeMounts:
             - { name: config, mountPath: /config, readOnly: true }
@@ -80,4 +81,14 @@ spec:
         - name: config
           configMap:
             name: {{ .Release.Name }}-proxy
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-proxy
+  labels: {{- include "plimsoll.proxyLabels" . | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "plimsoll.proxyLabels" . | nindent 6 }}
 {{- end }}

@@ -12,6 +12,8 @@ from pathlib import Path
 __all__ = ["Broker", "StartError", "program"]
 
 _START_SECONDS = 60
+# Its input ends when Python does, even after a SIGKILL. The arguments are the broker's process and its directory.
+_WATCHDOG = 'read line; kill -9 "$1"; sleep 1; rm -rf "$2"'
 
 
 class StartError(RuntimeError):
@@ -32,12 +34,13 @@ class Broker:
     The arguments are further flags of `plimsoll serve`, such as `"--partitions", "3"`.
     """
 
-    def __init__(self, *arguments: str) -> None:
-        self._arguments = arguments
+    def __init__(self, *arguments: object) -> None:
+        self._arguments = [str(argument) for argument in arguments]
         self._directory = tempfile.TemporaryDirectory(prefix="plimsoll-")
         # A pipe that nobody reads would lose lines.
         self._output = Path(self._directory.name) / "output"
         self._process: subprocess.Popen[bytes] | None = None
+        self._watchdog: subprocess.Popen[bytes] | None = None
         self.host = "127.0.0.1"
         self.port = 0
         try:
@@ -53,25 +56,31 @@ class Broker:
 
     @property
     def output(self) -> str:
-        """What the broker has printed since its last start."""
+        """What the broker has printed."""
         return self._output.read_text(errors="replace")
 
     def start(self) -> None:
         """Starts the broker again after `kill`, with its port and its data. Does nothing if it runs."""
         if self._process is not None and self._process.poll() is None:
             return
+        self.kill()
         # The variables for a real broker could name its store or its copies.
         environment = {name: value for name, value in os.environ.items() if not name.startswith("PLIMSOLL_")}
         environment["PLIMSOLL_HTTP"] = "off"
         data = Path(self._directory.name) / "data"
         command = [str(program()), "serve", "--data", str(data), "--listen", self.address, *self._arguments]
-        with self._output.open("wb") as output:
+        with self._output.open("ab") as output:
+            earlier = len(self.output)
             self._process = subprocess.Popen(
                 command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
             )
+        watchdog = ["/bin/sh", "-c", _WATCHDOG, "watchdog", str(self._process.pid), self._directory.name]
+        self._watchdog = subprocess.Popen(
+            watchdog, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True
+        )
         deadline = time.monotonic() + _START_SECONDS
         while self._process.poll() is None and time.monotonic() < deadline:
-            for line in self.output.splitlines(keepends=True):
+            for line in self.output[earlier:].splitlines(keepends=True):
                 if line.startswith("READY address=") and line.endswith("\n"):
                     self.port = int(line.split()[1].split(",")[0].rpartition(":")[2])
                     return
@@ -81,9 +90,12 @@ class Broker:
 
     def kill(self) -> None:
         """Ends the broker as a crash would."""
-        if self._process is not None:
-            self._process.kill()
-            self._process.wait()
+        for process in [self._watchdog, self._process]:
+            if process is not None:
+                process.kill()
+                process.wait()
+                if process.stdin is not None:
+                    process.stdin.close()
 
     def close(self) -> None:
         """Ends the broker, and deletes its data."""

@@ -1,0 +1,31 @@
+{{/* Refuses values that would fail only in the cluster, or would do harm there. */}}
+{{- define "plimsoll.checks" }}
+{{- $name := .Release.Name }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]*$" $name) }}
+  {{- fail "the release's name becomes a service's: begin it with a letter, and use no dot" }}
+{{- end }}
+{{- if not (or .Values.secret .Values.insecure) }}
+  {{- fail "set secret to a Secret with users, tls.crt and tls.key, or set insecure=true" }}
+{{- end }}
+{{- if and .Values.tlsSecret (not .Values.secret) }}
+  {{- fail "tlsSecret needs secret too, with the users" }}
+{{- end }}
+{{- if and .Values.pair.credentials (not .Values.pair.store) }}
+  {{- fail "pair.credentials is set, and pair.store is not; set both for a pair, or neither" }}
+{{- end }}
+{{- $chosen := "data copy from standby listen http advertise insecure pair pair-listen replicate users tls-cert tls-key" }}
+{{- range splitList " " $chosen }}
+  {{- if hasKey $.Values.settings . }}
+    {{- fail (printf "the chart chooses settings.%s; take it out" .) }}
+  {{- end }}
+{{- end }}
+{{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 | int }}
+{{- $requiresData := has (get .Values.settings "require-data" | toString) (list "on" "true") }}
+{{- if and (eq $before 1) .Values.pair.store (not $requiresData) }}
+  {{- $advice := printf "add settings.require-data=on, and after the upgrade run kubectl delete pod %s-0" $name }}
+  {{- fail (print "the empty second pod could begin a new broker; " $advice) }}
+{{- end }}
+{{- if and (eq $before 2) (not .Values.pair.store) }}
+  {{- fail "this release is a pair, and its first pod may be the standby; keep pair.store" }}
+{{- end }}
+{{- end }}
