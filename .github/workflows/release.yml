@@ -10,15 +10,20 @@ permissions:
 
 jobs:
   packages:
-    # Its image has rustup, Python, buildah and helm. The images then get their shell from Ubuntu's packages.
     runs-on: ubuntu-24.04
+    # The images take their shell from apt, and only Debian has both architectures in one archive.
+    container:
+      image: rust:1-bookworm
+      options: --privileged # for buildah
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - run: rustup update stable
+      - uses: azure/setup-helm@v4
+      - run: apt-get update && apt-get install -y buildah gh python3-venv
       - run: realfs/package/build release "$GITHUB_REF_NAME"
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." target/packages/*
         env:
           GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}

@@ -10,8 +10,9 @@ unpack_from_debian() {
     touch "$state/status"
     options=(-qq -o "APT::Architecture=$architecture" -o "APT::Architectures=$architecture" -o APT::Sandbox::User=
         -o "Dir::State=$state" -o "Dir::State::status=$state/status" -o "Dir::Cache=$state")
-    apt-get "${options[@]}" update >&2
-    env -C "$state" apt-get "${options[@]}" download "${@:3}" >&2
+    if ! { apt-get "${options[@]}" update && env -C "$state" apt-get "${options[@]}" download "${@:3}"; } >&2; then
+        fail "apt can't fetch ${*:3} for $architecture; on Ubuntu, name only this machine's architecture"
+    fi
     for package in "$state"/*.deb; do
         dpkg-deb --extract "$package" "$root"
         dpkg-deb --field "$package" Package Version Source Built-Using >>"$root/packages"
