@@ -57,7 +57,8 @@ stage_kafka_root() {
     done
     install -m 644 -t "$root/licenses" /usr/share/common-licenses/{GPL-2,GPL-3,LGPL-2.1}
     {
-        echo "These packages are unchanged. Their sources are in the archive of $(sed -n 's/^PRETTY_NAME=//p' /etc/os-release)."
+        echo "These packages are unchanged. Their sources are in the archive of this system:"
+        grep ^PRETTY_NAME /etc/os-release
         cat "$debian/packages"
     } >"$root/licenses/SOURCES"
 }

@@ -603,7 +603,7 @@ pub(crate) fn resolve(given: &CommandLineSettings) -> Result<ResolvedSettings, S
 pub(crate) fn reload(given: &CommandLineSettings, first: &ProcessOptions) -> Result<ReloadedSettings, String> {
     let wanted = resolve(given)?.options;
     let (config, advertised_listeners) = (wanted.config.clone(), wanted.advertised_listeners.clone());
-    // The broker decides about its own, and the event loop applies the addresses. All the rest was used once, at the start.
+    // The broker decides about its own, and the event loop applies the addresses. The rest is used only at the start.
     let mut elsewhere = wanted;
     elsewhere.config = first.config.clone();
     elsewhere.advertised_listeners.clone_from(&first.advertised_listeners);

@@ -13,8 +13,9 @@
 {{- if and .Values.pair.credentials (not .Values.pair.store) }}
   {{- fail "pair.credentials is set, and pair.store is not; set both for a pair, or neither" }}
 {{- end }}
-{{- $chosen := "data copy from standby listen http advertise insecure pair pair-listen replicate users tls-cert tls-key" }}
-{{- range splitList " " $chosen }}
+{{- $ofStorage := list "data" "copy" "from" "standby" "pair" "replicate" }}
+{{- $ofNetwork := list "listen" "pair-listen" "http" "advertise" "insecure" "users" "tls-cert" "tls-key" }}
+{{- range concat $ofStorage $ofNetwork }}
   {{- if hasKey $.Values.settings . }}
     {{- fail (printf "the chart chooses settings.%s; take it out" .) }}
   {{- end }}

@@ -61,7 +61,8 @@ spec:
             - --insecure
             {{- if .Values.exposeHttp }}
             {{- $inNamespace := printf "%s.%s" $name .Release.Namespace }}
-            {{- range list $name $inNamespace (print $inNamespace ".svc") (print $inNamespace ".svc." .Values.clusterDomain) }}
+            {{- $inCluster := print $inNamespace ".svc" }}
+            {{- range list $name $inNamespace $inCluster (print $inCluster "." .Values.clusterDomain) }}
             - --http-allow-host={{ . }}
             {{- end }}
             {{- end }}

@@ -4,7 +4,11 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{- include "plimsoll.labels" . | nindent 4 }}
 spec:
-  selector: {{- include (ternary "plimsoll.brokerLabels" "plimsoll.proxyLabels" (empty .Values.pair.store)) . | nindent 4 }}
+  {{- if .Values.pair.store }}
+  selector: {{- include "plimsoll.proxyLabels" . | nindent 4 }}
+  {{- else }}
+  selector: {{- include "plimsoll.brokerLabels" . | nindent 4 }}
+  {{- end }}
   ports:
     - { name: clients, port: 7717 }
     {{- if .Values.exposeHttp }}

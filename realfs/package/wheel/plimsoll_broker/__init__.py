@@ -76,7 +76,7 @@ class Broker:
             )
         watchdog = ["/bin/sh", "-c", _WATCHDOG, "watchdog", str(self._process.pid), self._directory.name]
         self._watchdog = subprocess.Popen(
-            watchdog, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True
+            watchdog, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT, start_new_session=True
         )
         deadline = time.monotonic() + _START_SECONDS
         while self._process.poll() is None and time.monotonic() < deadline:
