@@ -95,7 +95,7 @@ spec:
             {{- if .Values.pair.store }}
             - { name: link, containerPort: 7719 }
             {{- end }}
-          # A standby counts once it could take over, so a rolling update never stops the only broker that can serve.
+          # A standby counts once it could take over, and a rolling update waits for that before it goes on.
           readinessProbe:
             httpGet: { path: "/readyz?standby=ok", port: http }
             periodSeconds: 2
