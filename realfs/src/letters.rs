@@ -60,6 +60,7 @@ pub(crate) struct Letter {
     pub(crate) offset: u64,
     /// The partition in which its job has failed.
     pub(crate) partition: u32,
+    pub(crate) id_text: Option<String>,
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) headers: Vec<(Vec<u8>, Vec<u8>)>,
     pub(crate) value: Vec<u8>,
@@ -70,6 +71,7 @@ impl Letter {
         Letter {
             offset: message.offset,
             partition,
+            id_text: message.id_text(),
             key: message.key().map(|key| key.into_owned()),
             headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),
             value: message.value.to_vec(),

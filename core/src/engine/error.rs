@@ -170,6 +170,8 @@ pub(crate) enum ErrorKind {
     BadHeaderName,
     /// [`Code::BadRequest`]: a part of a message is null, and is not empty.
     BadNulls,
+    /// [`Code::NotReserved`]: the timeout of its queue has taken the job from this worker.
+    TimedOut,
     /// [`Code::BadRequest`] for a command of Redis, whose clients expect the word `ERR`.
     RedisErr,
     /// The same with the word `NOGROUP`.
@@ -194,6 +196,7 @@ impl ErrorKind {
             ErrorKind::Fenced => Code::Halted,
             ErrorKind::SignInRequired => Code::Denied,
             ErrorKind::BadHeaderName => Code::BadName,
+            ErrorKind::TimedOut => Code::NotReserved,
             ErrorKind::ResultDropped => Code::OverMemory,
             ErrorKind::NotReplicated => Code::NoCopies,
             ErrorKind::UnknownVerb

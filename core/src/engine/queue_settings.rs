@@ -34,7 +34,18 @@ setting_table! {
     ExpireMs: "expire-ms", "expire", TIME, MS_MAX, 0;
     /// A job that has run for longer is taken from its consumer, even if that extends its lease
     TimeoutMs: "timeout-ms", "timeout", TIME, MS_MAX, 0;
+    /// How long Redis's consumers keep a job. Setting the lease sets this to lease
+    RedisLease: "redis-lease", "redis-lease", Unit::Words(&["max-lease", "lease"]), 1, 0;
     /// Only for the tests of this crate
     #[cfg(test)]
     Test: "test-ms", "test", TIME, MS_MAX, 7;
+}
+
+/// A lease that is set now holds for Redis's consumers too. They don't extend leases, so neither the default nor a
+/// lease that an earlier release has stored may begin to hold for them.
+pub(crate) fn with_redis_lease(mut change: QueueChange) -> QueueChange {
+    if let (Some(lease_ms), None) = (change.get(QueueSetting::LeaseMs), change.get(QueueSetting::RedisLease)) {
+        change.add(QueueSetting::RedisLease, lease_ms.map(|_| 1));
+    }
+    change
 }

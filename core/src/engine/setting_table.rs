@@ -202,6 +202,11 @@ impl<K: SettingKey, const N: usize> SettingChange<K, N> {
         self.edits[setting.index()].replace(value).is_none()
     }
 
+    /// `None`: it leaves this setting as it is.
+    pub(crate) fn get(&self, setting: K) -> Option<Option<u64>> {
+        self.edits[setting.index()]
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.edits.iter().all(Option::is_none)
     }

@@ -15,7 +15,9 @@ use alloc::vec::Vec;
 
 pub(super) fn request(from: engine::Request) -> Request {
     match from {
-        engine::Request::Publish(publish) => Request::Publish(publish),
+        engine::Request::Publish(publish) => {
+            Request::Publish(engine::Publish { content: publish.content.without_id_text(publish.id), ..publish })
+        }
         engine::Request::Transaction(transaction) => {
             let parts = transaction.parts.into_iter().map(request).collect();
             Request::Transaction(Box::new(Transaction { level: transaction.level, parts }))
@@ -138,7 +140,7 @@ pub(super) fn reply(from: &Reply) -> Result<engine::Reply, RequestError> {
         Reply::Opened { next, is_new } => To::Opened { next, is_new },
         Reply::Forced { level } => To::Forced { level },
         Reply::Committed { level, results } => To::Committed { level, results },
-        Reply::Consumers(consumers) => To::Consumers(consumers),
+        Reply::Consumers(consumers) => To::Consumers(consumers.into_iter().map(Into::into).collect()),
         Reply::Queues(queues) => {
             To::Queues(queues.into_iter().map(|status| engine::QueueReport { status, ..Default::default() }).collect())
         }

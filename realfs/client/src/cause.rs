@@ -20,6 +20,8 @@ pub enum Cause {
     BadHeader,
     /// A part of a message is null, and is not empty.
     BadNulls,
+    /// The timeout of its queue has taken the job from this worker.
+    TimedOut,
 }
 
 impl Cause {
@@ -33,6 +35,7 @@ impl Cause {
         Cause::BadQueueSetting,
         Cause::BadHeader,
         Cause::BadNulls,
+        Cause::TimedOut,
     ];
 
     /// The word in the reply.
@@ -46,6 +49,7 @@ impl Cause {
             Cause::BadQueueSetting => "bad-queue-setting",
             Cause::BadHeader => "bad-header",
             Cause::BadNulls => "bad-nulls",
+            Cause::TimedOut => "timed-out",
         }
     }
 

@@ -125,6 +125,18 @@ macro_rules! client {
                 self.0.ask_for_run_times();
             }
 
+            /// Makes messages and jobs tell the text of their id, and lists tell of jobs that are done, keep failing or
+            /// hang. It costs no round trip, and changes nothing with an older broker. No publish may be in flight.
+            pub fn enable_job_details(&mut self) {
+                self.0.ask_for_job_details();
+            }
+
+            /// For the broker's HTTP API. It holds from the next request on.
+            #[doc(hidden)]
+            pub fn introduce_worker(&mut self, terms: &crate::worker_policy::WorkerTerms<'_>) {
+                self.0.introduce_worker(terms);
+            }
+
             /// Tells the broker that the clients with this random number run their jobs in one process. A job that may
             /// have killed such a process then runs alone before it is given up. No publish may be in flight.
             pub fn join_worker(&mut self, worker: u64) {

@@ -31,7 +31,7 @@ pub(crate) struct Connection<T> {
     pub(crate) has_transactions: bool,
     /// The broker has enabled the feature `partitions`.
     pub(crate) has_partitions: bool,
-    /// So many of the next replies are those to [`Connection::enable`].
+    /// So many of the next replies are those to [`Connection::introduce`].
     unanswered_enables: usize,
 }
 
@@ -53,9 +53,14 @@ impl<T: Transport> Connection<T> {
         }
     }
 
-    /// The request is sent with the next one, and no caller sees its reply. No other reply may be outstanding.
     pub(crate) fn enable(&mut self, feature: &str) {
-        self.outbox.extend_from_slice(format!("ENABLE {feature}\n").as_bytes());
+        self.introduce(format!("ENABLE {feature}\n").as_bytes());
+    }
+
+    /// The request, ENABLE or WORKER, is sent with the next one, and no caller sees its reply. No other reply may be
+    /// outstanding.
+    pub(crate) fn introduce(&mut self, request: &[u8]) {
+        self.outbox.extend_from_slice(request);
         self.unanswered_enables += 1;
     }
 
@@ -73,7 +78,8 @@ impl<T: Transport> Connection<T> {
             // An older broker does not know the verb. Any other error concerns the whole connection, and so is the
             // reply to the caller's request too.
             let has_partitions = |rest: &[u8]| Some(words(rest).any(|word| word == b"partitions"));
-            let reply = expect_reply(&self.inbox.unused()[..end], "ENABLED", has_partitions);
+            let line = &self.inbox.unused()[..end];
+            let reply = if line == b"OK" { Ok(false) } else { expect_reply(line, "ENABLED", has_partitions) };
             self.has_partitions |= reply == Ok(true);
             if reply.err().is_none_or(|error| error.is(Code::BadRequest)) {
                 self.inbox.consume(end + 1);

@@ -10,7 +10,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 const REMEMBERED_MAX: usize = 4096;
 
 /// A message that was read.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Fingerprint {
     pub(crate) offset: u64,
     pub(crate) time_ms: i64,

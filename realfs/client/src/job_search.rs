@@ -97,7 +97,7 @@ pub struct Searched {
 }
 
 impl<T: Transport> Session<T> {
-    async fn search_jobs(&mut self, topic: Option<&str>, search: JobSearch<'_>) -> Result<FoundJobs, Error> {
+    pub(crate) async fn search_jobs(&mut self, topic: Option<&str>, search: JobSearch<'_>) -> Result<FoundJobs, Error> {
         if search.key.is_none() && search.id.is_none() {
             return Err(Error::Request("a search for jobs needs a key or an id".to_owned()));
         }

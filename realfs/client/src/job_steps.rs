@@ -5,7 +5,8 @@ use crate::error::Error;
 use crate::position::Position;
 use crate::session::Session;
 use crate::transport::Transport;
-use crate::wire::{Fields, Word};
+use crate::wire::{Fields, Word, first_number};
+use std::cmp::Reverse;
 
 /// What has become of one message of a job in one work queue. A failed job that was retried has a step for each
 /// message, and the last one tells its present state.
@@ -22,16 +23,20 @@ pub struct JobStep {
     pub state: JobState,
     /// When it was published, in milliseconds since 1970. `None`: it is no longer in the log.
     pub time_ms: Option<i64>,
-    /// When it is due if it is scheduled, or when it has failed, in milliseconds since 1970.
+    /// The text of its id. This, and all details of a job that is done, need `enable_job_details`.
+    pub id_text: Option<String>,
+    /// When it is due if it is scheduled, or when it has failed or was done, in milliseconds since 1970.
     pub at_ms: Option<i64>,
     /// If it is blocked by its key: the job that must be finished first.
     pub behind: Option<Position>,
-    /// How often it was delivered. The broker forgets that when it is done.
+    /// How often it was delivered. The broker forgets the details of all but the latest jobs that are done.
     pub deliveries: Option<u64>,
-    /// If it is running: the address or the name of its worker.
+    /// If it is running or done: the address or the name of its worker.
     pub worker: Option<String>,
     /// If it is running: for how many milliseconds.
     pub running_ms: Option<u64>,
+    /// If it is done: how many milliseconds its last delivery took.
+    pub ran_ms: Option<u64>,
     /// It has run far longer than the other jobs of its queue.
     pub is_slow: bool,
     /// If it is retrying: in how many milliseconds.
@@ -92,7 +97,29 @@ impl JobState {
     }
 }
 
+/// A job that was confirmed lately.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct DoneJob {
+    /// Its name. The partition is always 0 unless [`Client::has_partitions`](crate::Client::has_partitions).
+    pub position: Position,
+    /// When it was confirmed, in milliseconds since 1970.
+    pub at_ms: i64,
+    /// How often it was delivered.
+    pub deliveries: u64,
+    /// How many milliseconds its last delivery took. `None`: a restart came between, or nobody had its lease.
+    pub ran_ms: Option<u64>,
+    /// The name or the address of the worker that had its lease.
+    pub worker: Option<String>,
+}
+
 requests! {
+    /// The latest jobs that a work queue has confirmed, the newest first. The broker keeps up to 1,000 for each
+    /// partition, until it restarts.
+    fn done(topic: Option<&str>, queue: &str, max: u64) -> Vec<DoneJob> {
+        done_jobs(topic, queue, max)
+    }
+
     /// What has become of the job at this position, queue by queue.
     fn job(topic: Option<&str>, job: Position) -> Vec<JobStep> {
         job_steps(topic, &job.to_string())
@@ -106,6 +133,14 @@ requests! {
 }
 
 impl<T: Transport> Session<T> {
+    async fn done_jobs(&mut self, topic: Option<&str>, queue: &str, max: u64) -> Result<Vec<DoneJob>, Error> {
+        let mut jobs = self.list("DONE", topic, &[Word::Name(queue), Word::Number(max)], "DONE ", done_job).await?;
+        // Each partition has listed its own.
+        jobs.sort_by_key(|job| Reverse(job.at_ms));
+        jobs.truncate(max.try_into().unwrap_or(usize::MAX));
+        Ok(jobs)
+    }
+
     pub(crate) async fn job_steps(&mut self, topic: Option<&str>, job: &str) -> Result<Vec<JobStep>, Error> {
         self.list("JOB", topic, &[Word::Text(job)], "JOB ", step).await
     }
@@ -114,6 +149,17 @@ impl<T: Transport> Session<T> {
 /// Every byte is encoded, so that `7:12` is looked for both as a text and as two numbers.
 pub(crate) fn id_word(id: &str) -> String {
     id.bytes().fold("id=".to_owned(), |word, byte| word + &format!("%{byte:02X}"))
+}
+
+fn done_job(rest: &[u8]) -> Option<DoneJob> {
+    let fields = Fields(rest);
+    Some(DoneJob {
+        position: Position::new(fields.partition()?, first_number(rest)?),
+        at_ms: fields.number("at")?.try_into().ok()?,
+        deliveries: fields.number("deliveries")?,
+        ran_ms: fields.number("ranMs"),
+        worker: fields.text("peer"),
+    })
 }
 
 fn step(rest: &[u8]) -> Option<JobStep> {
@@ -126,11 +172,13 @@ fn step(rest: &[u8]) -> Option<JobStep> {
         is_paused: fields.get("paused").is_some(),
         state: WORDS.iter().find(|(_, known)| known.as_bytes() == word).map_or(JobState::Unknown, |(state, _)| *state),
         time_ms: time("time"),
+        id_text: fields.text("idText"),
         at_ms: time("at"),
         behind: fields.number("behind").map(|offset| Position::new(partition, offset)),
         deliveries: fields.number("deliveries"),
         worker: fields.text("peer"),
         running_ms: fields.number("runningMs"),
+        ran_ms: fields.number("ranMs"),
         is_slow: fields.get("slow").is_some(),
         due_ms: fields.number("dueMs"),
         error: fields.text("error"),

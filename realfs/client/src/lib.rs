@@ -174,6 +174,7 @@ mod error;
 mod failover;
 mod history;
 mod in_flight;
+mod job_ids;
 mod job_search;
 mod job_steps;
 mod jobs;
@@ -215,9 +216,11 @@ pub use commit::Committed;
 pub use error::{BrokerError, Code, Error};
 pub use failover::addresses;
 #[doc(hidden)]
+pub use job_ids::current_positions;
+#[doc(hidden)]
 pub use job_search::Searched;
 pub use job_search::{FoundJobs, JobSearch};
-pub use job_steps::{JobState, JobStep};
+pub use job_steps::{DoneJob, JobState, JobStep};
 pub use jobs::{Failed, Redriven, Waiting};
 pub use kafka_groups::{KAFKA_GROUP_PREFIX, KafkaAssignment, KafkaGroup, KafkaMember, KafkaOffset};
 pub use kafka_transactions::{KafkaTransaction, KafkaTransactionPartition};

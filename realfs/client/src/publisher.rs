@@ -202,6 +202,12 @@ impl Publisher {
         self.send(Request { bytes, count: count.get().into(), label: self.label, is_repeated: false })
     }
 
+    /// For the requests of [`Publisher::push_encoded`].
+    #[doc(hidden)]
+    pub fn topic(&self) -> Option<&str> {
+        self.topic.as_deref()
+    }
+
     /// As [`Publisher::push`], for a message with null parts.
     ///
     /// # Errors

@@ -52,6 +52,14 @@ pub struct QueueStatus {
     pub longest_ms: u64,
     /// The jobs that have run far longer than the others.
     pub slow: u64,
+    /// The jobs that were confirmed since the broker started. This and the rest need `enable_job_details`.
+    pub done: u64,
+    /// The jobs that have failed ten times or more, and are still retried.
+    pub failing: u64,
+    /// The runs that go on although their workers have lost the jobs, as after a timeout.
+    pub hung: u64,
+    /// The workers whose slots are all held by such runs.
+    pub stuck_workers: u64,
 }
 
 /// A message that was reserved at least once and is not confirmed.
@@ -87,6 +95,10 @@ pub struct WorkerStatus {
     pub connection: u64,
     /// How many jobs it has.
     pub running: u64,
+    /// How many it still runs although it has lost them. This and `is_stuck` need `enable_job_details`.
+    pub hung: u64,
+    /// Such jobs hold every slot of its worker.
+    pub is_stuck: bool,
 }
 
 impl PendingStatus {
@@ -224,8 +236,8 @@ requests! {
         ask("PROMOTE", topic, &[Word::Name(group), Word::Number(offset)], "PROMOTED ", is_positive)
     }
 
-    /// The consumers that have jobs of a work queue. After `enable_run_times` it also lists those that have had one,
-    /// and are still connected.
+    /// The consumers that have jobs of a work queue. After `enable_run_times` it also lists the idle slots of
+    /// workers, and other connections that have had a job.
     fn workers(topic: Option<&str>, group: &str) -> Vec<WorkerStatus> {
         workers(topic, group)
     }
@@ -262,7 +274,8 @@ impl<T: Transport> Session<T> {
         let worker = |rest: &[u8]| {
             let fields = Fields(rest);
             let (connection, running) = (fields.number("connection")?, fields.number("reserved")?);
-            Some(WorkerStatus { name: fields.text("name")?, connection, running })
+            let (hung, is_stuck) = (fields.number("hung").unwrap_or(0), fields.get("stuck").is_some());
+            Some(WorkerStatus { name: fields.text("name")?, connection, running, hung, is_stuck })
         };
         let mut workers = self.list("CONSUMERS", topic, &[Word::Name(group)], "CONSUMER ", worker).await?;
         // This one stands for the jobs that were given back.
@@ -302,6 +315,10 @@ fn queue(rest: &[u8]) -> Option<QueueStatus> {
         blocked: fields.number("blocked").unwrap_or(0),
         longest_ms: fields.number("longestMs").unwrap_or(0),
         slow: fields.number("slow").unwrap_or(0),
+        done: fields.number("done").unwrap_or(0),
+        failing: fields.number("failing").unwrap_or(0),
+        hung: fields.number("hung").unwrap_or(0),
+        stuck_workers: fields.number("stuckWorkers").unwrap_or(0),
         paused: fields.get("paused").is_some(),
     })
 }

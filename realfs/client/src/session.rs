@@ -10,6 +10,7 @@ use crate::options::Options;
 use crate::socket::{OpenError, Socket};
 use crate::transport::Transport;
 use crate::wire::{Batch, BatchParser, Progress, Word, encode_request, expect_reply, parse_number, unexpected};
+use crate::worker::policy::WorkerTerms;
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
@@ -42,6 +43,10 @@ pub(crate) struct Session<T> {
     pub(crate) wants_partitions: bool,
     /// Each connection asks how long jobs have run.
     wants_run_times: bool,
+    /// Each connection asks for the texts of ids, and for what is known of jobs that are done or hang.
+    wants_job_details: bool,
+    /// The request WORKER, with which each connection begins. Empty: none.
+    introduction: Vec<u8>,
     /// Each connection tells the broker that it belongs to this worker.
     worker: Option<u64>,
     /// The deadline of the last request whose wait for a starting broker was reported.
@@ -89,6 +94,8 @@ impl<T: Transport> Session<T> {
             wants_causes: false,
             wants_partitions: false,
             wants_run_times: false,
+            wants_job_details: false,
+            introduction: Vec::new(),
             told_of_start: None,
             worker: None,
             connections: 0,
@@ -138,8 +145,14 @@ impl<T: Transport> Session<T> {
         if self.wants_run_times {
             connection.enable("run-times");
         }
+        if self.wants_job_details {
+            connection.enable("job-details");
+        }
         if let Some(worker) = self.worker {
             connection.enable(&format!("worker={worker}"));
+        }
+        if !self.introduction.is_empty() {
+            connection.introduce(&self.introduction);
         }
         Ok(connection)
     }
@@ -162,17 +175,37 @@ impl<T: Transport> Session<T> {
         }
     }
 
+    pub(crate) fn ask_for_job_details(&mut self) {
+        if !std::mem::replace(&mut self.wants_job_details, true) {
+            self.enable("job-details");
+        }
+    }
+
+    pub(crate) fn introduce_worker(&mut self, terms: &WorkerTerms<'_>) {
+        let request = terms.encode();
+        let is_known =
+            request == self.introduction || (self.introduction.is_empty() && *terms == WorkerTerms::default());
+        if !is_known {
+            self.idle_connection().into_iter().for_each(|connection| connection.introduce(&request));
+            self.introduction = request;
+        }
+    }
+
     pub(crate) fn join_worker(&mut self, worker: u64) {
         self.worker = Some(worker);
         self.enable(&format!("worker={worker}"));
     }
 
-    /// If a reply is outstanding, this is left to the next connection.
     fn enable(&mut self, feature: &str) {
-        let is_idle = !self.is_asking && self.in_flight() == 0;
-        if let Some(connection) = self.connection.as_mut().filter(|_| is_idle) {
+        if let Some(connection) = self.idle_connection() {
             connection.enable(feature);
         }
+    }
+
+    /// If a reply is outstanding, an introduction is left to the next connection.
+    fn idle_connection(&mut self) -> Option<&mut Connection<T>> {
+        let is_idle = !self.is_asking && self.in_flight() == 0;
+        self.connection.as_mut().filter(|_| is_idle)
     }
 
     /// Whether the last reply has named its partition, if it has one.

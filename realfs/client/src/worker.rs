@@ -7,6 +7,7 @@ mod lease;
 mod notice;
 #[doc(hidden)]
 pub mod policy;
+mod runs;
 mod slot;
 mod stopper;
 
@@ -19,7 +20,8 @@ use crate::error::Error;
 use crate::options::Options;
 use crate::transaction::Transaction;
 use handler::{HandlerPolicy, report_partial_queue};
-use policy::{DamageWatch, Policy};
+use policy::{DamageWatch, Policy, WorkerTerms};
+use runs::Runs;
 use slot::{Plan, Slot};
 use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
@@ -30,12 +32,12 @@ use std::{fmt, io, panic, thread};
 /// back after `Err` or a panic. The crate's documentation has an example.
 ///
 /// A job can run more than once, so make that harmless. After a lost lease the two runs can overlap.
-/// That holds even with `order=key`, because the worker never interrupts a handler. A restart of the broker ends all
-/// leases. A lost connection ends its own lease, unless you set [`Options::consumer`].
+/// That holds even with `order=key`, because the worker never interrupts a handler. A lease outlasts a
+/// restart of the broker. A lost connection to a running broker ends it, unless you set [`Options::consumer`].
 ///
 /// If the queue has a `timeout-ms`, the broker takes a job away after that time. The handler learns that from
-/// [`Delivery::should_stop`], and occupies its slot until it returns. An error of the type [`Reject`] fails a job for
-/// good.
+/// [`Delivery::should_stop`], and occupies its slot until it returns. Until then only other workers get that job. An
+/// error of the type [`Reject`] fails a job for good.
 ///
 /// It takes jobs from all partitions of its topic in turn, also from those that are added while it runs.
 ///
@@ -44,7 +46,6 @@ use std::{fmt, io, panic, thread};
 pub struct Worker {
     address: String,
     options: Options,
-    concurrency: usize,
     plan: Plan,
 }
 
@@ -57,17 +58,21 @@ impl Worker {
             queue: queue.to_owned(),
             lease_ms: None,
             creates_queue: true,
+            lacks_queue: false.into(),
+            slots: 1,
+            runs: Runs::default(),
             damage: DamageWatch::default(),
             // `eprintln!` would panic if nobody reads.
             report: Box::new(|notice| drop(writeln!(io::stderr(), "plimsoll worker: {notice}"))),
             stopper: Stopper::new(),
         };
-        Worker { address: address.to_owned(), options: Options::default(), concurrency: 1, plan }
+        Worker { address: address.to_owned(), options: Options::default(), plan }
     }
 
     /// How many jobs run at a time. Each has a connection of its own. Default: 1.
-    pub fn concurrency(self, jobs: usize) -> Worker {
-        Worker { concurrency: jobs, ..self }
+    pub fn concurrency(mut self, jobs: usize) -> Worker {
+        self.plan.slots = jobs;
+        self
     }
 
     /// How it connects. [`Options::reconnect_for`] holds for the start; after that the worker tries for ever.
@@ -81,7 +86,7 @@ impl Worker {
         self
     }
 
-    /// Whether a missing queue is created. With a misspelt name that runs every job of the topic again, so beside other queues it is
+    /// Whether a queue that is missing at the start is created. With a misspelt name that runs every job of the topic again, so beside other queues it is
     /// [reported](Notice::QueueCreated). With `false`, `run` fails with [`Code::NoGroup`](crate::Code::NoGroup) instead. Default: `true`.
     pub fn create_queue(mut self, is_allowed: bool) -> Worker {
         self.plan.creates_queue = is_allowed;
@@ -126,15 +131,15 @@ impl Worker {
         self,
         handler: impl Fn(Delivery) -> Result<Transaction, HandlerError> + Sync,
     ) -> Result<(), Error> {
-        if self.concurrency == 0 {
+        if self.plan.slots == 0 {
             return Err(Error::Request("the concurrency of a worker must be at least 1".into()));
         }
         // No job starts unless all slots can connect.
-        let (id, mut slots) = (self.new_id(), Vec::new());
-        for _ in 0..self.concurrency {
+        let (id, mut slots) = (random(), Vec::new());
+        for _ in 0..self.plan.slots {
             let mut client = joined(Client::connect(&self.address, self.options.clone())?, id);
             let policy = HandlerPolicy::new(&mut client, &self.plan, &handler)?;
-            slots.push(Slot { client, plan: &self.plan, policy });
+            slots.push(Slot { client, plan: &self.plan, policy, knows_busy: true });
         }
         report_partial_queue(&mut slots[0].client, &self.plan);
         self.run_slots(slots.into_iter().map(|slot| || slot.work()))
@@ -150,17 +155,12 @@ impl Worker {
         self,
         start: impl Fn(&str, &Options) -> Result<(Client, P), P::Error> + Sync,
     ) -> Result<(), P::Error> {
-        let id = self.new_id();
+        let id = random();
         let work = || {
             let (client, policy) = start(&self.address, &self.options)?;
-            Slot { client: joined(client, id), plan: &self.plan, policy }.work()
+            Slot { client: joined(client, id), plan: &self.plan, policy, knows_busy: true }.work()
         };
-        self.run_slots((0..self.concurrency).map(|_| &work))
-    }
-
-    /// The number by which the broker knows that several connections belong together.
-    fn new_id(&self) -> Option<u64> {
-        (self.concurrency > 1).then(|| RandomState::new().hash_one(()))
+        self.run_slots((0..self.plan.slots).map(|_| &work))
     }
 
     /// Gives each slot a thread. An error of one stops the others.
@@ -215,11 +215,16 @@ impl Worker {
     }
 }
 
-fn joined(mut client: Client, worker: Option<u64>) -> Client {
-    if let Some(worker) = worker {
-        client.join_worker(worker);
-    }
+/// Makes a client one slot of the worker with this number.
+fn joined(mut client: Client, worker: u64) -> Client {
+    let name = format!("{}:{}", rustix::system::uname().nodename().to_string_lossy(), std::process::id());
+    client.join_worker(worker);
+    client.introduce_worker(&WorkerTerms { name: Some(&name), token: Some(random()), creates_no_queue: true });
     client
+}
+
+fn random() -> u64 {
+    RandomState::new().hash_one(())
 }
 
 impl fmt::Debug for Worker {
@@ -228,7 +233,7 @@ impl fmt::Debug for Worker {
             .field("address", &self.address)
             .field("topic", &self.plan.topic)
             .field("queue", &self.plan.queue)
-            .field("concurrency", &self.concurrency)
+            .field("concurrency", &self.plan.slots)
             .finish_non_exhaustive()
     }
 }

@@ -43,7 +43,9 @@ impl Connection {
 
     /// Connects. The arguments go before these options.
     pub(crate) fn connect_with(&self, options: Options) -> Result<Client, Failure> {
-        Ok(Client::connect(&self.address, self.options(options)?)?.with_causes())
+        let mut client = Client::connect(&self.address, self.options(options)?)?.with_causes();
+        client.enable_job_details();
+        Ok(client)
     }
 
     /// The first of the addresses that is the standby of a pair, and what it says.

@@ -9,6 +9,7 @@ use plimsoll_core::engine::format::backlog;
 use plimsoll_core::engine::format::commit_record;
 use plimsoll_core::engine::format::frame::{Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use plimsoll_core::engine::format::journal::{OffsetRun, Operation, PendingDeadLetter};
+use plimsoll_core::engine::format::kept_lease::KeptLease;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::message::Message;
 use plimsoll_core::engine::format::offset_file;
@@ -342,7 +343,7 @@ fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl
                 ("deliveries", kept.deliveries.into()),
             ];
             if kept.due_ms != 0 {
-                fields.push(("due", time_text(kept.due_ms)));
+                fields.extend(due_fields(kept.due_ms));
             }
             fields.extend(kept.dying.into_iter().flat_map(dying_fields));
             lines.line(&fields)?;
@@ -415,7 +416,11 @@ fn runs(runs: Vec<OffsetRun>) -> Value {
 /// The fields of an operation of a work queue. The messages that it names are messages of the topic.
 fn operation_fields(operation: Operation) -> Vec<(&'static str, Value)> {
     match operation {
-        Operation::Reserve(reserved) => vec![("operation", "reserve".into()), ("messages", runs(reserved))],
+        Operation::Reserve(mut reserved) => {
+            let lease = KeptLease::of_reservation(&reserved).inspect(|_| _ = reserved.pop());
+            let fields = [("operation", "reserve".into()), ("messages", runs(reserved))];
+            fields.into_iter().chain(lease.into_iter().flat_map(lease_fields)).collect()
+        }
         Operation::Confirm(mut confirmed) => {
             let mark = confirmed.pop_if(|run| *run == (0, 0));
             let mut fields = vec![("operation", "confirm".into()), ("messages", runs(confirmed))];
@@ -423,7 +428,8 @@ fn operation_fields(operation: Operation) -> Vec<(&'static str, Value)> {
             fields
         }
         Operation::Abort { offset, due_ms } => {
-            vec![("operation", "abort".into()), ("message", offset.into()), ("due", time_text(due_ms))]
+            let name = if KeptLease::from_due_ms(due_ms).is_some() { "extend" } else { "abort" };
+            [vec![("operation", name.into()), ("message", offset.into())], due_fields(due_ms)].concat()
         }
         Operation::Dying { offset, dying } => {
             let fields = [("operation", "dying".into()), ("message", offset.into())];
@@ -436,6 +442,15 @@ fn operation_fields(operation: Operation) -> Vec<(&'static str, Value)> {
             ("pending", pending.len().into()),
         ],
     }
+}
+
+/// A lease that outlasts a restart is stored in the place of that time.
+fn due_fields(due_ms: i64) -> Vec<(&'static str, Value)> {
+    KeptLease::from_due_ms(due_ms).map_or_else(|| vec![("due", time_text(due_ms))], |lease| lease_fields(lease).into())
+}
+
+fn lease_fields(lease: KeptLease) -> [(&'static str, Value); 2] {
+    [("holder", format!("{:011x}", lease.holder().0).into()), ("leaseMs", lease.lease_ms().into())]
 }
 
 fn dying_fields(dying: PendingDeadLetter) -> [(&'static str, Value); 2] {
@@ -494,6 +509,7 @@ fn message_fields(message: &Message<'_>) -> Vec<(&'static str, Value)> {
     if let Some((producer, sequence)) = message.producer {
         fields.extend([("producer", producer.into()), ("sequence", sequence.into())]);
     }
+    fields.extend(message.id_text().map(|text| ("idText", preview(text))));
     if let Some(key) = message.key {
         fields.push(("key", preview(key)));
     }

@@ -6,12 +6,13 @@ use std::env;
 
 const PREFIX: &str = "PLIMSOLL_";
 /// Those that a shell's completion sets, and those that a worker's command gets.
-const NO_SETTINGS: [&str; 9] =
-    ["COMPLETE", "DELIVERIES", "GROUP", "KEY", "OFFSET", "OMITTED", "PARTITION", "POSITION", "TIME_MS"];
+const NO_SETTINGS: [&str; 10] =
+    ["COMPLETE", "DELIVERIES", "GROUP", "ID", "KEY", "OFFSET", "OMITTED", "PARTITION", "POSITION", "TIME_MS"];
 /// How the names of a worker's other variables begin, and those with which the project's tests run the program.
-const BEGINNINGS: [&str; 11] = [
+const BEGINNINGS: [&str; 12] = [
     "TOPIC",
     "HEADER_",
+    "RUN_",
     "BIN",
     "INJECT",
     "SIM",

@@ -1,19 +1,21 @@
 //! Runs the command of `--exec` for a message, for `consume` and `queue work`.
 
+mod family;
 mod stderr;
 mod task;
+pub(super) mod watchdog;
 
 pub(crate) use task::Task;
 
 use super::failure::{Failure, complain};
 use super::signals;
+use family::Family;
 use memchr::memchr;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::process::{
-    Pid, PidfdFlags, Signal, kill_process_group, pidfd_open, set_parent_process_death_signal, test_kill_process_group,
-};
+use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, set_parent_process_death_signal};
 use std::fmt::Display;
 use std::fs::File;
+use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Read};
 use std::ops::ControlFlow;
 use std::os::fd::OwnedFd;
@@ -24,6 +26,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 use stderr::Tee;
+use watchdog::Watchdog;
 
 /// The time between SIGTERM and SIGKILL.
 const GRACE: Duration = Duration::from_secs(10);
@@ -39,6 +42,10 @@ pub(crate) struct Runner {
     adds_newline: bool,
     prints_to_stderr: bool,
     signals: Arc<AtomicU64>,
+    /// The variable that marks the processes of a run with its number. A command can be a worker with its own.
+    mark: String,
+    runs: AtomicU64,
+    watchdog: Watchdog,
 }
 
 impl Runner {
@@ -47,8 +54,17 @@ impl Runner {
         // If our parent ignores SIGCHLD we inherit that, and the kernel would discard exit codes (wait(2)).
         // SAFETY: this installs no handler, and replaces none of ours.
         unsafe { libc::signal(libc::SIGCHLD, libc::SIG_DFL) };
-        let runner =
-            Runner { verb, script: script.to_owned(), adds_newline, prints_to_stderr: false, signals: Arc::default() };
+        let mark = format!("PLIMSOLL_RUN_{:016X}", RandomState::new().hash_one(()));
+        let runner = Runner {
+            verb,
+            script: script.to_owned(),
+            adds_newline,
+            prints_to_stderr: false,
+            signals: Arc::default(),
+            watchdog: Watchdog::start(&mark),
+            mark,
+            runs: AtomicU64::new(0),
+        };
         check(script).map_err(|error| runner.cannot_run(error))?;
         let count = runner.signals.clone();
         signals::take(move || _ = count.fetch_add(1, Ordering::AcqRel)).map_err(|error| runner.cannot_run(error))?;
@@ -72,7 +88,7 @@ impl Runner {
 
     /// Runs the command to its end. Meanwhile it calls `tick`, which can have it terminated. Fails if the command can't be run.
     pub(crate) fn run(&self, task: &Task, tick: impl FnMut() -> ControlFlow<()>) -> Result<ExitStatus, Failure> {
-        self.judge(task, self.spawn(task, Stdio::inherit()).and_then(|child| self.supervise(child, tick)))
+        self.judge(task, self.run_watched(task, Stdio::inherit(), tick))
     }
 
     /// As [`Runner::run`]. It also returns the end of the command's standard error, which passes through.
@@ -82,7 +98,7 @@ impl Runner {
         mut tick: impl FnMut() -> ControlFlow<()>,
     ) -> Result<(ExitStatus, String), Failure> {
         let (tee, pipe) = Tee::start().map_err(|error| self.cannot_run(error))?;
-        let status = self.spawn(task, pipe.into()).and_then(|child| self.supervise(child, &mut tick));
+        let status = self.run_watched(task, pipe.into(), &mut tick);
         let end = tee.finish(|| _ = tick());
         Ok((self.judge(task, status)?, end))
     }
@@ -105,8 +121,21 @@ impl Runner {
         Failure::Usage(format!("cannot run `{}`: {reason}; check --exec", self.script))
     }
 
-    fn spawn(&self, task: &Task, stderr: Stdio) -> io::Result<Child> {
+    fn run_watched(&self, task: &Task, stderr: Stdio, tick: impl FnMut() -> ControlFlow<()>) -> io::Result<ExitStatus> {
+        let run = self.runs.fetch_add(1, Ordering::Relaxed);
+        self.watchdog.tell(format_args!("begin {run}"));
+        let status = self.spawn(task, run, stderr).and_then(|child| {
+            self.watchdog.tell(format_args!("group {run} {}", child.id()));
+            let family = Family::new(Some(Pid::from_child(&child)), &self.mark, run);
+            self.supervise(child, family, tick)
+        });
+        self.watchdog.tell(format_args!("end {run}"));
+        status
+    }
+
+    fn spawn(&self, task: &Task, run: u64, stderr: Stdio) -> io::Result<Child> {
         let mut command = Command::new("sh");
+        command.env(&self.mark, run.to_string());
         // In a process group of its own the command doesn't get the signals that a terminal sends to us.
         command.args(["-c", &self.script]).stdin(task.input(self.adds_newline)?).stderr(stderr).process_group(0);
         if let [first, others @ ..] = &task.set_environment(&mut command)[..] {
@@ -117,7 +146,7 @@ impl Runner {
         if self.prints_to_stderr {
             command.stdout(io::stderr());
         }
-        // If this process is killed, its message goes to another consumer, which must not be overtaken (P15).
+        // The watchdog does the same for the command's children, a moment later.
         let end_with_parent = || {
             // A sandbox may forbid it.
             let _ = set_parent_process_death_signal(Some(Signal::KILL));
@@ -128,40 +157,42 @@ impl Runner {
         command.spawn()
     }
 
-    fn supervise(&self, mut child: Child, mut tick: impl FnMut() -> ControlFlow<()>) -> io::Result<ExitStatus> {
+    fn supervise(
+        &self,
+        mut child: Child,
+        mut family: Family,
+        mut tick: impl FnMut() -> ControlFlow<()>,
+    ) -> io::Result<ExitStatus> {
         // The process id stays valid until `try_wait` has returned a status.
-        let pid = Pid::from_child(&child);
-        let pidfd = pidfd_open(pid, PidfdFlags::empty()).ok();
+        let pidfd = pidfd_open(Pid::from_child(&child), PidfdFlags::empty()).ok();
         let begun = Instant::now();
         let mut terminated: Option<Instant> = None;
         loop {
             pause(pidfd.as_ref(), begun.elapsed());
             if let Some(status) = child.try_wait()? {
-                terminated.into_iter().for_each(|since| end_children(pid, since + GRACE));
+                terminated.into_iter().for_each(|since| end_children(&mut family, since + GRACE));
                 return Ok(status);
             }
             let must_end = tick().is_break() || self.is_hurried();
             match terminated {
                 None if must_end => {
                     terminated = Some(Instant::now());
-                    let _ = kill_process_group(pid, Signal::TERM);
+                    family.signal(Signal::TERM);
                 }
-                Some(since) if since.elapsed() >= GRACE => _ = kill_process_group(pid, Signal::KILL),
+                Some(since) if since.elapsed() >= GRACE => family.kill(),
                 _ => {}
             }
         }
     }
 }
 
-/// The children of a command that was terminated may ignore SIGTERM. No other process gets the number of their group
-/// while one of them lives.
-fn end_children(group: Pid, deadline: Instant) {
-    while test_kill_process_group(group).is_ok() {
+/// The children of a command that was terminated may ignore SIGTERM.
+fn end_children(family: &mut Family, deadline: Instant) {
+    while family.is_alive() {
         if Instant::now() >= deadline {
-            let _ = kill_process_group(group, Signal::KILL);
-            return;
+            return family.kill();
         }
-        thread::sleep(TICK / 10);
+        thread::sleep(TICK / 4);
     }
 }
 

@@ -75,7 +75,9 @@ fn wanted_id(text: &str) -> Result<WantedId, String> {
 
 impl WantedId {
     fn is_of(&self, message: &Message<'_>) -> bool {
+        // A dead letter, a retry and an imported message have the text, but another id.
         message.id().is_some_and(|id| id == self.hash || Some(id) == self.numbers)
+            || message.id_text().is_some_and(|text| text == self.text)
     }
 }
 
@@ -162,6 +164,9 @@ fn print(args: &Args, message: &Message<'_>, shows_position: bool, out: &mut imp
         if let Some(id) = id {
             object["id"] = id.into();
         }
+        if let Some(text) = message.id_text() {
+            object["id_text"] = text.into();
+        }
         writeln!(out, "{}", escape::json(&object))?;
     } else {
         let name = MessageName { partition: shows_position.then_some(message.partition), offset: message.offset };
@@ -169,7 +174,7 @@ fn print(args: &Args, message: &Message<'_>, shows_position: bool, out: &mut imp
         if let Some(key) = key {
             write!(out, " key={}", escape::text(key))?;
         }
-        if let Some(id) = id {
+        if let Some(id) = message.id_text().or(id) {
             write!(out, " id={}", escape::text(id))?;
         }
         writeln!(out)?;

@@ -37,9 +37,13 @@ pub(super) fn tell_of_letters_without_queue(client: &mut Client, verb: &str, top
         let queue = letter.decoded_headers().filter(|(name, _)| **name == *b"dead-group").last();
         gone.extend(queue.map(|(_, name)| String::from_utf8_lossy(&name).into_owned()));
     }
-    gone.retain(|name| queues.iter().all(|queue| queue.group != *name));
+    // A new queue does not list the letters of an earlier one of its name.
+    let has_letters = |client: &mut Client, name: &str| {
+        client.failed(Some(topic), &Failed::of(name), 0, 1).is_ok_and(|letters| !letters.is_empty())
+    };
+    gone.retain(|name| queues.iter().all(|queue| queue.group != *name) || !has_letters(client, name));
     for name in gone.iter().take(NAMES_MAX) {
-        let advice = "create it again with --from end, or use `queue redrive` or `queue discard`";
+        let advice = "use `queue redrive` or `queue discard`";
         complain(verb, format_args!("dead letters of {name} were left, because that work queue is gone; {advice}"));
     }
 }

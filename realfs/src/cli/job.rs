@@ -89,6 +89,9 @@ fn show(args: &Args) -> Result<bool, Failure> {
         for step in &steps {
             table.row([step.position.to_string(), step.queue.clone(), step.state.as_str().to_owned(), details(step)]);
         }
+        if steps.iter().any(|step| step.id_text.is_some()) {
+            table.column("id", steps.iter().map(|step| step.id_text.clone().unwrap_or_else(|| "-".to_owned())));
+        }
         table.print(&mut out)?;
     }
     out.flush()?;
@@ -132,6 +135,16 @@ fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
         return Ok(client.job(Some(topic), Position::new(log.partition, offset))?);
     }
     Ok(steps)
+}
+
+/// Reads the topic, if that no longer remembers the id.
+pub(super) fn steps_with_id(client: &mut Client, topic: &str, id: &str) -> Result<Vec<JobStep>, Failure> {
+    let steps = client.job_with_id(Some(topic), id)?;
+    if !steps.is_empty() {
+        return Ok(steps);
+    }
+    let logs = partitions::logs(client, topic)?;
+    search(client, topic, logs, JobSearch::new().id(id))
 }
 
 /// `XADD` returns `17-1` for the offset 17.
@@ -182,6 +195,11 @@ fn details(step: &JobStep) -> String {
             parts.extend(step.is_slow.then(|| "far longer than others".to_owned()));
         }
         JobState::Retrying => parts.extend(step.due_ms.map(|ms| format!("in {}", time::span(ms)))),
+        JobState::Done => {
+            parts.extend(step.at_ms.map(|at_ms| format!("at {}", time::show(at_ms))));
+            parts.extend(step.worker.as_ref().map(|worker| format!("on {worker}")));
+            parts.extend(step.ran_ms.map(|ms| format!("ran for {}", time::span(ms))));
+        }
         JobState::Failed => {
             parts.extend(step.at_ms.map(|at_ms| format!("at {}", time::show(at_ms))));
             match step.retry {

@@ -147,9 +147,12 @@ fn command() -> clap::Command {
 
 /// Runs the command that these arguments name. The first one is the program's name. Returns the exit code.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
+    let arguments = Vec::from_iter(arguments);
+    if exec::watchdog::run_if_asked(&arguments) {
+        return 0;
+    }
     // If a shell asks how a command can go on, this answers and ends the process.
     CompleteEnv::with_factory(command).var(generate::ASKS).complete();
-    let arguments = Vec::from_iter(arguments);
     if arguments.get(1).is_some_and(|verb| verb == "serve") {
         crate::server::take_signals_early();
     }

@@ -1,6 +1,8 @@
 //! `plimsoll queue`: its verbs, and those of them that show a work queue, pause it and end leases.
 
+mod done;
 mod failed;
+mod ids;
 mod list;
 mod paging;
 mod redrive;
@@ -20,6 +22,7 @@ use super::stdout;
 use super::table::{Column, When};
 use crate::exit;
 use clap::Subcommand;
+use ids::{Ids, WithId};
 use paging::{Entry, Paging};
 use plimsoll_client::{Client, Code, Error, PendingState, PendingStatus, Position};
 use serde_json::{Value, json};
@@ -34,6 +37,7 @@ Examples:
   plimsoll queue list --topic orders
   plimsoll queue list --all
   plimsoll queue pending mails --topic orders
+  plimsoll queue done mails --topic orders
   plimsoll queue steal mails 0:1207 --topic orders
   plimsoll queue steal mails --delayed --topic orders
   plimsoll queue pause mails --topic orders
@@ -57,6 +61,7 @@ enum Verb {
     List(list::Args),
     Pending(PendingArgs),
     Scheduled(scheduled::ListArgs),
+    Done(done::Args),
     Cancel(scheduled::CancelArgs),
     Run(run_now::Args),
     Failed(failed::ListArgs),
@@ -104,10 +109,12 @@ struct StealArgs {
     /// The work queue
     group: String,
     /// The jobs, as `queue pending` names them
-    #[arg(required_unless_present = "delayed")]
+    #[arg(required_unless_present_any = ["delayed", "ids"])]
     jobs: Vec<MessageName>,
+    #[command(flatten)]
+    ids: Ids,
     /// All messages that were given back and can't be reserved yet
-    #[arg(long, conflicts_with = "jobs")]
+    #[arg(long, conflicts_with_all = ["jobs", "ids"])]
     delayed: bool,
     #[command(flatten)]
     at: TopicAddress,
@@ -133,6 +140,7 @@ pub(crate) fn run(args: Args) -> i32 {
         Verb::Extend(args) => exit_code("queue extend", settings::extend(&args)),
         Verb::Settings(args) => exit_code("queue settings", settings::show(&args)),
         Verb::Scheduled(args) => exit_code("queue scheduled", scheduled::list(&args)),
+        Verb::Done(args) => exit_code("queue done", done::list(&args)),
         Verb::Cancel(args) => exit_code_of_each("queue cancel", scheduled::cancel(&args)),
         Verb::Run(args) => exit_code_of_each("queue run", run_now::run_now(&args)),
         Verb::Delete(args) => exit_code("queue delete", delete(&args)),
@@ -154,7 +162,7 @@ fn exit_code_of_each(verb: &str, refused: Result<usize, Failure>) -> i32 {
     }
 }
 
-const PENDING: [Column<PendingStatus>; 9] = [
+const PENDING: [Column<WithId<PendingStatus>>; 10] = [
     ("offset", When::Always, |message| message.offset.to_string()),
     ("deliveries", When::Always, |message| message.deliveries.to_string()),
     ("state", When::Always, |message| state_word(message).to_owned()),
@@ -164,6 +172,7 @@ const PENDING: [Column<PendingStatus>; 9] = [
     ("idle", When::Wide, |message| time(message.idle_ms)),
     ("running", When::IfAny, |message| text(message.running_ms.map(super::time::span))),
     ("error", When::IfAny, |message| text(message.error.clone())),
+    WithId::COLUMN,
 ];
 
 fn text(value: Option<String>) -> String {
@@ -194,9 +203,12 @@ fn pending(PendingArgs { group, paging }: &PendingArgs) -> Result<(), Failure> {
             columns[0] = paging::job_column();
         }
         if !paging.shown.wide {
-            columns[PENDING.len() - 1].2 = |message| text(message.error.as_deref().map(brief));
+            columns[PENDING.len() - 2].2 = |message| text(message.error.as_deref().map(brief));
         }
-        paging.print(out, group, &columns, &logs, |log, from, max| pending_in(client, log, group, from, max))
+        paging.print(out, group, &columns, &logs, |log, from, max| {
+            let page = pending_in(client, log, group, from, max)?;
+            WithId::ask(client, log, page)
+        })
     })
 }
 
@@ -288,7 +300,8 @@ fn delete(DeleteArgs { group, yes, at }: &DeleteArgs) -> Result<(), Failure> {
     let mut own = client.queues(Some(topic))?;
     own.retain(|queue| queue.group == *group);
     if own.iter().any(|queue| queue.waiting + queue.reserved > 0) {
-        let risk = "one that may create it does so again, and then runs all jobs of the topic once more";
+        let risk =
+            "one that restarts, or is older than 0.7.0, creates it again and runs all jobs of the topic once more";
         complain("queue delete", format_args!("warning: {group} has workers; stop them, because {risk}"));
     }
     if !yes {
@@ -307,7 +320,7 @@ fn steal(args: &StealArgs) -> Result<usize, Failure> {
     let mut refused = 0;
     let logs = partitions::logs(&mut client, &args.at.topic)?;
     let mut jobs = Vec::new();
-    for job in &args.jobs {
+    for job in args.jobs.iter().chain(&args.ids.jobs(&mut client, &args.at.topic, &args.group)?) {
         jobs.push((job.log(&args.at.topic, &logs)?.name.clone(), *job));
     }
     if args.delayed {

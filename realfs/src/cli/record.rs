@@ -26,6 +26,9 @@ pub(crate) struct Record<'a> {
     /// `<producer>:<sequence>`, as it was published.
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<String>,
+    /// The text that was given as its id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id_text: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -92,6 +95,7 @@ impl<'a> Record<'a> {
             time: message.time_ms(),
             sent: message.sent_ms(),
             id: message.id().map(shown),
+            id_text: message.id_text(),
             headers,
             nulls: message.nulls().into(),
             ..Record::default()
@@ -106,6 +110,7 @@ impl<'a> Record<'a> {
             time: Some(message.timestamp_ms),
             sent: message.sent_ms,
             id: message.producer.map(shown),
+            id_text: message.id_text().map(|text| String::from_utf8_lossy(text).into_owned()),
             headers: message.headers().map(|(name, value)| Header::new(name.into(), value.into())).collect(),
             nulls: message.nulls().into(),
             ..Record::default()

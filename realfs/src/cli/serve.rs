@@ -8,7 +8,8 @@ use crate::server::{self, Refusal};
 
 /// Run the broker on a data directory.
 #[derive(clap::Args, Debug)]
-#[command(after_help = "\
+#[command(after_help = "--help shows all settings, with examples and exit codes.")]
+#[command(after_long_help = "\
 Every setting can also be given as an environment variable (PLIMSOLL_SEGMENT_BYTES=32MiB), or as a line in the file that --config \
 names (segment-bytes = \"32 MiB\"). A flag overrides the environment, and the environment overrides the file. `plimsoll config show` prints \
 the values and where they come from. At SIGHUP the broker reads the settings again. It applies those that can change without a restart, \

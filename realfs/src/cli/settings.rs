@@ -480,11 +480,28 @@ impl clap::Args for CommandLineSettings {
     }
 }
 
+/// The settings that most people need. `-h` shows only these, and `--help` all.
+const COMMON: [&str; 12] = [
+    "data",
+    "copy",
+    "pair",
+    "listen",
+    "advertise",
+    "users",
+    "tls-cert",
+    "tls-key",
+    "http",
+    "memory",
+    "retain-age",
+    "retain-consumed",
+];
+
 fn argument(setting: &'static Setting) -> Arg {
     let arg = Arg::new(setting.name)
         .long(setting.name)
         .value_name(&setting.placeholder)
         .help_heading(setting.heading)
+        .hide_short_help(!COMMON.contains(&setting.name))
         .help(format!("{} [default: {}]", setting.help.trim_end_matches('.'), (setting.show)(&defaults())))
         .action(if setting.several { ArgAction::Append } else { ArgAction::Set });
     match &setting.placeholder[..] {

@@ -34,7 +34,9 @@ impl Access {
     /// broker decides what this caller may do.
     pub(super) fn connect(&self, caller: &Caller) -> Result<Client, Refusal> {
         let (stream, options) = self.stream_for(caller)?;
-        Ok(Client::over(stream, BROKER, options).map_err(|error| Refusal::at_sign_in(&error))?.with_causes())
+        let mut client = Client::over(stream, BROKER, options).map_err(|error| Refusal::at_sign_in(&error))?;
+        client.enable_job_details();
+        Ok(client.with_causes())
     }
 
     pub(super) fn lacks_store(&self) -> bool {
@@ -44,7 +46,9 @@ impl Access {
     /// As [`Access::connect`], for a client that does not block.
     pub(super) async fn connect_async(&self, caller: &Caller) -> Result<AsyncClient, Refusal> {
         let (stream, options) = self.stream_for(caller)?;
-        let client = AsyncClient::over(stream, BROKER, options).await.map_err(|error| Refusal::at_sign_in(&error))?;
+        let mut client =
+            AsyncClient::over(stream, BROKER, options).await.map_err(|error| Refusal::at_sign_in(&error))?;
+        client.enable_job_details();
         Ok(client.with_causes())
     }
 

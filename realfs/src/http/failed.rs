@@ -8,7 +8,7 @@ use super::api::{Actions, Scope, Settlement, Targets};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
 use super::search::Filter;
-use plimsoll_client::{AsyncClient, Batch, Delivered, Error, Failed, Message};
+use plimsoll_client::{AsyncClient, Batch, Delivered, Error, Failed, Message, Position};
 use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -133,6 +133,26 @@ pub(super) async fn count(call: PageCall) -> Result<Value, Refusal> {
     let chosen: Chosen = call.body()?;
     let Walked { count, end, next } = chosen.walk(call.actions(), None).await?;
     Ok(json!({ "count": count, "end": end, "next": next }))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct FailedJob {
+    topic: String,
+    queue: String,
+    partition: u32,
+    offset: u64,
+}
+
+/// `/api/retry-job` and `/api/discard-job`: for the page of one job, which knows its position and not its letter.
+pub(super) async fn settle_job(call: PageCall, settlement: Settlement) -> Result<Done, Refusal> {
+    let FailedJob { topic, queue, partition, offset } = call.body()?;
+    let only = Targets::Positions(vec![Position::new(partition, offset)]);
+    let count =
+        call.actions().settle_failed(settlement, Scope::Topic, &topic, &Failed::of(&queue), Some(&only)).await?;
+    let (topic, queue) = (FieldValue::Text(topic), FieldValue::Text(queue));
+    let told = vec![("topic", topic), ("queue", queue), ("jobs", FieldValue::Number(count))];
+    Ok(Done { answer: json!({ "count": count }), told })
 }
 
 /// `/api/retry-failed` and `/api/discard-failed`.

@@ -1,6 +1,6 @@
 //! The last hour, for the charts of the page. It is sampled also while no page is open, and kept only in memory.
 //!
-//! An hour has about 150 samples of 16 bytes for each topic and work queue, and METRICS lists a limited number of
+//! An hour has about 150 samples of 20 bytes or fewer for each topic and work queue, and METRICS lists a limited number of
 //! those.
 
 use super::access::Access;
@@ -21,8 +21,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// The values of a [`Point`]: three rates in messages a second, and the lag of the consumer that is furthest behind.
 const NAMES: [&str; 4] = ["published", "delivered", "failed", "lag"];
-/// The same for a work queue: its jobs by their states, and how many fail in a second.
-const NAMES_OF_QUEUE: [&str; 4] = ["ready", "running", "retrying", "failed"];
+/// The same for a work queue: its jobs by their states, and how many fail and are done in a second.
+const NAMES_OF_QUEUE: [&str; 5] = ["ready", "running", "retrying", "failed", "done"];
 type Point = [f32; 4];
 
 /// The topic of each log that is one of several partitions.
@@ -45,9 +45,10 @@ struct Topic {
 
 #[derive(Default)]
 struct Queue {
-    dead_letters: u64,
+    /// The counters behind its two rates.
+    counters: [u64; 2],
     /// As those of a topic.
-    points: VecDeque<Point>,
+    points: VecDeque<[f32; 5]>,
 }
 
 /// The broker as a whole.
@@ -133,8 +134,10 @@ impl Samples {
         }
         self.all.retain(|sample| now - sample.at <= KEPT);
         self.add_queues(last.map(|(at, _)| now - at), all, owners);
-        let of_queues = self.queues.values_mut().map(|queue| &mut queue.points);
-        for points in self.topics.values_mut().map(|topic| &mut topic.points).chain(of_queues) {
+        for Topic { points, .. } in self.topics.values_mut() {
+            points.drain(..points.len().saturating_sub(self.all.len()));
+        }
+        for Queue { points, .. } in self.queues.values_mut() {
             points.drain(..points.len().saturating_sub(self.all.len()));
         }
     }
@@ -142,13 +145,13 @@ impl Samples {
     /// `elapsed`: since the last reading, if there was one.
     fn add_queues(&mut self, elapsed: Option<Duration>, all: &[Measured], owners: &Owners) {
         let mut before = std::mem::take(&mut self.queues);
-        for (name, [ready, running, retrying, dead_letters]) in readings_of_queues(all, owners) {
-            let mut queue = before.remove(&name).unwrap_or(Queue { dead_letters, ..Queue::default() });
+        for (name, [ready, running, retrying, counters @ ..]) in readings_of_queues(all, owners) {
+            let mut queue = before.remove(&name).unwrap_or(Queue { counters, ..Queue::default() });
             if let Some(elapsed) = elapsed {
-                let failing = dead_letters.saturating_sub(queue.dead_letters) as f32 / elapsed.as_secs_f32();
-                queue.points.push_back([ready as f32, running as f32, retrying as f32, failing]);
+                let rate = |n: usize| counters[n].saturating_sub(queue.counters[n]) as f32 / elapsed.as_secs_f32();
+                queue.points.push_back([ready as f32, running as f32, retrying as f32, rate(0), rate(1)]);
             }
-            self.queues.insert(name, Queue { dead_letters, ..queue });
+            self.queues.insert(name, Queue { counters, ..queue });
         }
     }
 
@@ -162,14 +165,17 @@ impl Samples {
     }
 }
 
-fn series<'a>(names: [&str; 4], points: impl Iterator<Item = &'a Point> + Clone) -> Map<String, Value> {
+fn series<'a, const N: usize>(
+    names: [&str; N],
+    points: impl Iterator<Item = &'a [f32; N]> + Clone,
+) -> Map<String, Value> {
     let values = |n: usize| points.clone().map(|point| (f64::from(point[n]) * 1000.0).round() / 1000.0).collect();
     names.iter().enumerate().map(|(n, name)| (name.to_string(), values(n))).collect()
 }
 
-/// For each work queue the sums of its partitions, as the page's tabs count them, and its dead letters.
-fn readings_of_queues(all: &[Measured], owners: &Owners) -> BTreeMap<(String, String), [u64; 4]> {
-    let mut readings = BTreeMap::<_, [u64; 4]>::new();
+/// For each work queue the sums of its partitions, as the page's tabs count them, its dead letters and its done jobs.
+fn readings_of_queues(all: &[Measured], owners: &Owners) -> BTreeMap<(String, String), [u64; 5]> {
+    let mut readings = BTreeMap::<_, [u64; 5]>::new();
     for of in all {
         let (Some(log), Some(queue)) = (value(of, "topic"), value(of, "queue")) else { continue };
         let topic = owners.get(log).map_or(log, String::as_str);
@@ -179,6 +185,7 @@ fn readings_of_queues(all: &[Measured], owners: &Owners) -> BTreeMap<(String, St
         sums[1] += get("reserved_messages") + get("dying_messages");
         sums[2] += get("delayed_messages") + get("damaged_messages");
         sums[3] += get("dead_letters_total");
+        sums[4] += get("done_messages_total");
     }
     readings
 }
@@ -240,6 +247,6 @@ mod tests {
         assert_eq!(written["all"]["lag"], json!(vec![7.0; 121]));
         assert_eq!(written["topics"]["new"]["published"], json!([1.0, 0.0]));
         assert!(written["topics"]["old"].is_null());
-        assert_eq!(samples.queues[&("orders".into(), "billing".into())].points, [[5.0, 0.0, 0.0, 0.0]; 121]);
+        assert_eq!(samples.queues[&("orders".into(), "billing".into())].points, [[5.0, 0.0, 0.0, 0.0, 0.0]; 121]);
     }
 }

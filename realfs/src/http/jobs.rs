@@ -1,4 +1,4 @@
-//! The jobs of a work queue that are ready, blocked, scheduled, running or retrying, each with its message.
+//! The jobs of a work queue that are ready, blocked, scheduled, running, retrying or done, each with its message.
 
 use super::answer::{CompleteRequest, Done, Refusal};
 use super::api::{Scope, Targets};
@@ -55,6 +55,7 @@ pub(super) fn list(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, 
     let (mut client, begun) = (gateway.access.connect(&asked.caller)?, Instant::now());
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
     let is_search = search.key.is_some() || search.text.is_some();
+    let filter = Filter::new(search.key.as_deref(), search.text.as_deref(), search.ignore_case);
     let (jobs, mut next) = search.jobs(&mut client)?;
     let (mut found, mut may_read) = (Vec::new(), true);
     for (offset, mut job) in jobs {
@@ -62,7 +63,7 @@ pub(super) fn list(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, 
             next = Some(offset);
             break;
         }
-        match may_read.then(|| search.message(&mut client, offset, job["error"].as_str())) {
+        match may_read.then(|| find_message(&mut client, &search.topic, offset, &filter, job["error"].as_str())) {
             Some(Ok(Some(message))) => job["message"] = message,
             // A removed message, which the queue drops when it gets there.
             Some(Ok(None)) if job["state"] == "ready" && job["deliveries"] == 0 => continue,
@@ -110,17 +111,22 @@ impl Search {
             _ => tab == self.state,
         }
     }
+}
 
-    /// The message, if it is still there and is searched for. The text may also be in the job's last error.
-    fn message(&self, client: &mut Client, offset: u64, error: Option<&str>) -> Result<Option<Value>, Error> {
-        let filter = Filter::new(self.key.as_deref(), self.text.as_deref(), self.ignore_case);
-        Ok(client.read(Some(&self.topic), offset, 1, true)?.iter().find_map(|delivered| match delivered {
-            Delivered::Message(message) if message.offset == offset && filter.matches_job(&message, error) => {
-                Some(messages::shown(&message, false))
-            }
-            _ => None,
-        }))
-    }
+/// The message of a job, if it is still there and is searched for. The text may also be in the job's last error.
+fn find_message(
+    client: &mut Client,
+    log: &str,
+    offset: u64,
+    filter: &Filter<'_>,
+    error: Option<&str>,
+) -> Result<Option<Value>, Error> {
+    Ok(client.read(Some(log), offset, 1, true)?.iter().find_map(|delivered| match delivered {
+        Delivered::Message(message) if message.offset == offset && filter.matches_job(&message, error) => {
+            Some(messages::shown(&message, false))
+        }
+        _ => None,
+    }))
 }
 
 fn never_delivered(job: &Waiting) -> (Tab, Job) {
@@ -154,6 +160,56 @@ pub(super) fn shown(job: &PendingStatus) -> Value {
         PendingState::Dying => ("dying", None, None),
     };
     json!({ "offset": job.offset, "deliveries": job.deliveries, "state": state, "peer": peer, "ms": ms })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct DoneSearch {
+    topic: String,
+    queue: String,
+    /// How many of the newest jobs to pass over.
+    #[serde(default)]
+    from: usize,
+    key: Option<String>,
+    text: Option<String>,
+    #[serde(default)]
+    ignore_case: bool,
+    max: Option<usize>,
+}
+
+/// `/api/done`: the latest jobs of all partitions that were confirmed, the newest first. `next` is as in [`list`].
+pub(super) fn done(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
+    let DoneSearch { topic, queue, from, key, text, ignore_case, max } = body::parse(&asked.body)?;
+    let (mut client, begun) = (gateway.access.connect(&asked.caller)?.with_partitions(), Instant::now());
+    let max = max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
+    let (filter, is_search) =
+        (Filter::new(key.as_deref(), text.as_deref(), ignore_case), key.is_some() || text.is_some());
+    let wanted = if is_search { AT_ONCE } else { from.saturating_add(max + 1).min(AT_ONCE) };
+    let (jobs, logs) = (client.done(Some(&topic), &queue, wanted as u64)?, client.partition_list(&topic)?);
+    let (mut found, mut next, mut may_read) = (Vec::new(), None, true);
+    for (index, job) in jobs.into_iter().enumerate().skip(from) {
+        if found.len() == max || (index > from && begun.elapsed() > SEARCHING) {
+            next = Some(index);
+            break;
+        }
+        let Position { partition, offset, .. } = job.position;
+        let log = logs.iter().rfind(|log| log.index == partition).map_or(&topic, |log| &log.name);
+        let message = match may_read.then(|| find_message(&mut client, log, offset, &filter, None)) {
+            Some(Err(error)) if error.is(Code::Denied) && !is_search => {
+                may_read = false;
+                None
+            }
+            Some(Err(error)) if !error.is(Code::Corrupt) => return Err(error.into()),
+            read => read.and_then(Result::ok).flatten(),
+        };
+        if message.is_some() || !is_search {
+            found.push(json!({
+                "log": log, "partition": partition, "offset": offset, "message": message,
+                "at_ms": job.at_ms, "deliveries": job.deliveries, "ran_ms": job.ran_ms, "worker": job.worker,
+            }));
+        }
+    }
+    Ok(json!({ "jobs": found, "next": next }))
 }
 
 #[derive(Deserialize)]

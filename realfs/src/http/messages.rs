@@ -94,6 +94,9 @@ pub(super) fn shown(message: &Message<'_>, whole: bool) -> Value {
         "null_headers": message.nulls().headers,
         "bytes": message.value.len(),
     });
+    if let Some(id) = message.id_text() {
+        shown["id_text"] = id.into();
+    }
     if is_binary(message.value) {
         shown["hex"] =
             message.value[..bytes].iter().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}")).into();

@@ -6,7 +6,7 @@ use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -26,17 +26,30 @@ pub(super) fn settings(gateway: &Gateway, asked: &CompleteRequest) -> Result<Val
     Ok(json!({ "settings": QUEUE_SETTINGS.iter().map(shown).collect::<Value>() }))
 }
 
+/// The consumers of one name.
+#[derive(Default)]
+struct Worker {
+    connections: BTreeSet<u64>,
+    running: u64,
+    hung: u64,
+    is_stuck: bool,
+}
+
 /// `/api/workers`: each with its jobs in all partitions, and the members of its share group.
 pub(super) fn workers(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let QueueName { topic, queue } = body::parse(&asked.body)?;
     let mut client = gateway.access.connect(&asked.caller)?.with_partitions();
     client.enable_run_times();
-    // Connections can have the same address, for example those of a Unix socket.
-    let mut running = BTreeMap::<(String, u64), u64>::new();
-    for worker in client.workers(Some(&topic), &queue)? {
-        *running.entry((worker.name, worker.connection)).or_default() += worker.running;
+    let mut by_name = BTreeMap::<String, Worker>::new();
+    for slot in client.workers(Some(&topic), &queue)? {
+        let worker = by_name.entry(slot.name).or_default();
+        worker.connections.insert(slot.connection);
+        (worker.running, worker.hung) = (worker.running + slot.running, worker.hung + slot.hung);
+        worker.is_stuck |= slot.is_stuck;
     }
-    let workers = running.iter().map(|((name, _), running)| json!({ "name": name, "running": running }));
+    let workers = by_name.iter().map(|(name, Worker { connections, running, hung, is_stuck })| {
+        json!({ "name": name, "slots": connections.len(), "running": running, "hung": hung, "stuck": is_stuck })
+    });
     Ok(json!({ "workers": workers.collect::<Value>(), "members": members(&mut client, &queue)? }))
 }
 

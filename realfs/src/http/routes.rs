@@ -33,6 +33,7 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/group-actions.js", include_str!("page/group-actions.js")),
     ("/groups.js", include_str!("page/groups.js")),
     ("/job.js", include_str!("page/job.js")),
+    ("/job-actions.js", include_str!("page/job-actions.js")),
     ("/list.js", include_str!("page/list.js")),
     ("/messages.js", include_str!("page/messages.js")),
     ("/overview.js", include_str!("page/overview.js")),
@@ -40,6 +41,7 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/problems.js", include_str!("page/problems.js")),
     ("/publish.js", include_str!("page/publish.js")),
     ("/queue.js", include_str!("page/queue.js")),
+    ("/queues.js", include_str!("page/queues.js")),
     ("/reset.js", include_str!("page/reset.js")),
     ("/settings.js", include_str!("page/settings.js")),
     ("/topic.js", include_str!("page/topic.js")),
@@ -68,6 +70,7 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/messages", answers(messages::search))
         .route("/api/history", answers(history))
         .route("/api/jobs", answers(jobs::list))
+        .route("/api/done", answers(jobs::done))
         .route("/api/job", answers(jobs::steps))
         .route("/api/search-jobs", answers(jobs::search))
         .route("/api/queue", answers(queue::settings))
@@ -77,6 +80,8 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/count-failed", api_answers(failed::count))
         .route("/api/retry-failed", api_changes(|call| failed::settle(call, Settlement::Retry)))
         .route("/api/discard-failed", api_changes(|call| failed::settle(call, Settlement::Discard)))
+        .route("/api/retry-job", api_changes(|call| failed::settle_job(call, Settlement::Retry)))
+        .route("/api/discard-job", api_changes(|call| failed::settle_job(call, Settlement::Discard)))
         .route("/api/cancel", api_changes(jobs::cancel))
         .route("/api/pending", answers(operations::pending))
         .route("/api/letters", answers(operations::letters))

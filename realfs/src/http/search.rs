@@ -1,4 +1,4 @@
-//! What the page's search matches: a key, and a text in the value, the key or the headers.
+//! What the page's search matches: a key, and a text in the value, the id, the key or the headers.
 
 use plimsoll_client::Message;
 use std::borrow::Cow;
@@ -38,6 +38,7 @@ impl<'a> Filter<'a> {
     fn matches_with(&self, message: &Message<'_>, is_in_header: impl Fn(&str, &[u8], &[u8]) -> bool) -> bool {
         let has_text = |text: &str| {
             self.is_in(text, message.value)
+                || message.id_text().is_some_and(|id| self.is_in(text, id.as_bytes()))
                 || message.key().is_some_and(|key| self.is_in(text, &key))
                 || message.decoded_headers().any(|(name, value)| is_in_header(text, &name, &value))
         };

@@ -25,7 +25,8 @@ pub(crate) use change::{UnreplicatedReply, may_mean_done, not_replicated};
 pub(crate) use data::arguments::name_of;
 pub use data::arguments::{Awaited, Claim, OperationId, ReadFrom, SeekTo, WaitingKind};
 pub(crate) use data::jobs::{
-    DeadLetterIds, JobFailure, JobInQueue, JobStage, JobState, JobStep, PendingJob, QueueReport, RunTime, SearchResult,
+    ConsumerReport, DeadLetterIds, DoneJob, JobCounts, JobFailure, JobInQueue, JobStage, JobState, JobStep, PendingJob,
+    QueueReport, RunTime, SearchResult,
 };
 pub(crate) use data::kafka_groups::{
     AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,

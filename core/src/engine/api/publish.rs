@@ -35,7 +35,7 @@ pub enum Content {
     },
     /// Several messages. After any crash, either all of them are stored or none.
     Batch(Batch),
-    /// One message, encoded as a batch of one. Only this can have an empty value or null parts.
+    /// One message, encoded as a batch of one. Only this can have an empty value, null parts or the text of its id.
     Single(Batch),
 }
 
@@ -43,11 +43,26 @@ impl Content {
     /// One message. `id` is that of its publish.
     #[inline]
     pub(crate) fn message(attributes: Attributes, nulls: &Nulls, value: Body, id: Option<(u64, u32)>) -> Content {
-        if !value.is_empty() && nulls.is_empty() {
+        Content::with_id_text(attributes, nulls, value, id, None)
+    }
+
+    /// The same for one that may keep the text of its id.
+    #[inline]
+    pub(crate) fn with_id_text(
+        attributes: Attributes,
+        nulls: &Nulls,
+        value: Body,
+        id: Option<(u64, u32)>,
+        id_text: Option<&[u8]>,
+    ) -> Content {
+        if !value.is_empty() && nulls.is_empty() && id_text.is_none() {
             return Content::Message { attributes, value };
         }
-        let mut single = Batch::default();
-        single.push_with_nulls(&attributes.head(id), nulls, value.len(), |out| {
+        let head = attributes.head(id);
+        // The fields have a count, and each a tag and a length.
+        let fields_bytes = 5 + id_text.map_or(0, <[u8]>::len);
+        let mut single = Batch::with_capacity(Batch::MESSAGE_BYTES + head.bytes() + fields_bytes + value.len());
+        single.push_with_id_text(&head, nulls, id_text, value.len(), |out| {
             value.pieces().iter().for_each(|piece| out.extend_from_slice(piece));
         });
         Content::Single(single)
@@ -62,6 +77,14 @@ impl Content {
         Content::Single(single)
     }
 
+    /// The content that the same request had before the texts of ids were kept.
+    pub(crate) fn without_id_text(self, id: Option<(u64, u32)>) -> Content {
+        let Content::Single(single) = &self else { return self };
+        let Some(message) = single.messages().next().filter(|_| single.has_id_text()) else { return self };
+        let value = Body::from(bytes::Bytes::copy_from_slice(message.value));
+        Content::message(Attributes::of(&message), &message.nulls(), value, id)
+    }
+
     /// When its last message is due.
     #[inline]
     pub(crate) fn due(&self) -> Due {
@@ -71,6 +94,11 @@ impl Content {
             }
             Content::Batch(batch) | Content::Single(batch) => batch.due(),
         }
+    }
+
+    #[inline]
+    pub(crate) fn has_id_text(&self) -> bool {
+        matches!(self, Content::Batch(batch) | Content::Single(batch) if batch.has_id_text())
     }
 
     pub(crate) fn has_empty_value(&self) -> bool {

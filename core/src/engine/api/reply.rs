@@ -5,7 +5,7 @@
 
 use crate::engine::acl::UserRegistry;
 use crate::engine::api::{
-    AppendResult, Cluster, ConsumerStatus, FoundOffset, GroupCommits, GroupReport, GroupStatus, GroupView,
+    AppendResult, Cluster, ConsumerReport, DoneJob, FoundOffset, GroupCommits, GroupReport, GroupStatus, GroupView,
     HeartbeatResult, Hello, JobInQueue, JobStep, Level, LogContents, LogDescription, Messages, PartitionList,
     PartitionName, PendingJob, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope,
     ScrubStatus, SearchResult, SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus,
@@ -206,6 +206,10 @@ pub(crate) enum Reply {
     },
     /// A line `JOB …` for each.
     JobSteps(Vec<JobStep>),
+    /// `DONE …` lines.
+    DoneJobs(Vec<DoneJob>),
+    /// `ID …` lines: offsets, each with the text of its id.
+    IdTexts(Vec<(u64, Vec<u8>)>),
     /// A list with the line `SEARCHED …`.
     Searched(Box<SearchResult>),
     /// `STOLEN <offset>`.
@@ -231,7 +235,7 @@ pub(crate) enum Reply {
     /// `WAITING …` lines, each with an offset.
     Waiting(Vec<(u64, WaitingState)>),
     /// `CONSUMER …` lines.
-    Consumers(Vec<ConsumerStatus>),
+    Consumers(Vec<ConsumerReport>),
     Reassigned(Vec<u64>),
     Holding(Rc<OrderedSet<u64>>),
     Member {

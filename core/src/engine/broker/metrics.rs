@@ -3,7 +3,7 @@
 //! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from
 //! the same rows ([`SCOPES`]).
 
-use crate::engine::api::{GroupStatus, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
+use crate::engine::api::{GroupStatus, JobCounts, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::coordinator::TransactionStatus;
@@ -388,11 +388,12 @@ struct OfQueue {
     dead_letters: u64,
     longest_ms: u64,
     slow: u64,
+    details: JobCounts,
     holds_retention: bool,
     held_back: u64,
 }
 
-static QUEUE: [MetricRow<OfQueue>; 18] = [
+static QUEUE: [MetricRow<OfQueue>; 22] = [
     row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.status.confirmed)),
     row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.status.next)),
     row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.status.ready)),
@@ -423,6 +424,14 @@ static QUEUE: [MetricRow<OfQueue>; 18] = [
         Value::Number(Decimal::ns(of.longest_ms.saturating_mul(1_000_000)))
     }),
     row("slow_messages", Gauge, "Jobs that have run far longer than the others", |of| number(of.slow)),
+    row("done_messages_total", Counter, "Jobs that were confirmed since the start", |of| number(of.details.done)),
+    row("failing_messages", Gauge, "Jobs that have failed ten times or more, and are still retried", |of| {
+        number(of.details.failing)
+    }),
+    row("hung_messages", Gauge, "Runs that go on after their timeout or the loss of their lease", |of| {
+        number(of.details.hung)
+    }),
+    row("stuck_workers", Gauge, "Workers whose slots are all held by such runs", |of| number(of.details.stuck_workers)),
 ];
 
 /// Collects the values, up to the limit.
@@ -494,10 +503,10 @@ impl MetricCollector {
             let group = (status, holds_retention);
             self.add(&GROUP_SCOPE, &[name, &unescape(&group.0.group)], &GROUP, &group);
         }
-        for QueueReport { status, dead_letters, longest_ms, slow } in queues {
+        for QueueReport { status, dead_letters, longest_ms, slow, details } in queues {
             let holds_retention = log.is_retention_held_at(status.confirmed);
             let held_back = partition.log().held_back(Offset(status.next));
-            let queue = OfQueue { status, dead_letters, longest_ms, slow, holds_retention, held_back };
+            let queue = OfQueue { status, dead_letters, longest_ms, slow, details, holds_retention, held_back };
             self.add(&QUEUE_SCOPE, &[name, &unescape(&queue.status.group)], &QUEUE, &queue);
         }
     }

@@ -15,6 +15,7 @@ use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
+use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::{layout, names};
 use crate::engine::log::admit::{frame_bytes, only_for_commits};
 use crate::engine::operation::{
@@ -258,6 +259,11 @@ impl Broker {
 
     #[inline]
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
+        if publish.content.has_id_text()
+            && let wait @ Outcome::Wait(_) = self.maintenance.enable_features(&mut self.cx, FrameFeatures::ID_TEXTS)?
+        {
+            return Ok(wait);
+        }
         if self.cx.lacks_store {
             self.admit_without_store(op, publish.level)?;
         }
@@ -366,6 +372,11 @@ impl Broker {
     // ---- operations on several partitions ----
 
     fn transact(&mut self, op: &Operation, transaction: &Transaction) -> HandlerResult {
+        if transaction.publishes().any(|publish| publish.content.has_id_text())
+            && let wait @ Outcome::Wait(_) = self.maintenance.enable_features(&mut self.cx, FrameFeatures::ID_TEXTS)?
+        {
+            return Ok(wait);
+        }
         if self.cx.lacks_store {
             self.admit_without_store(op, transaction.level)?;
         }

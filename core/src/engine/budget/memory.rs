@@ -63,6 +63,8 @@ struct MemoryState {
     /// 0: there is no limit.
     budget: Cell<u64>,
     accounts: [Account; 4],
+    /// The part of [`MemoryCategory::State`] that the lists of done jobs take.
+    done_jobs: Account,
     permits: Permits,
     /// Its bytes are taken from the share of [`MemoryCategory::Messages`].
     reserve: RefCell<MemoryReserve>,
@@ -101,6 +103,18 @@ impl Memory {
         let mut part = Reservation::default();
         part.join(self.account(of));
         part
+    }
+
+    /// A new part of the account for the lists of done jobs. Its bytes must be counted as state too.
+    pub(crate) fn part_for_done_jobs(&self) -> Reservation {
+        let mut part = Reservation::default();
+        part.join(&self.0.done_jobs);
+        part
+    }
+
+    /// What these lists take, and what they may take.
+    pub(crate) fn for_done_jobs(&self) -> (u64, u64) {
+        (self.0.done_jobs.bytes(), self.limit(MemoryCategory::State) / 32)
     }
 
     /// The account for this use.

@@ -9,15 +9,16 @@ use super::frame::{Frame, Kind};
 
 /// A set of these features.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct FrameFeatures(u8);
+pub(crate) struct FrameFeatures(u16);
 
-const NAMES: [(FrameFeatures, &str); 6] = [
+const NAMES: [(FrameFeatures, &str); 7] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
     (FrameFeatures::BATCH_GAPS, "gapped-batches"),
     (FrameFeatures::PROMOTED_JOBS, "promoted-jobs"),
     (FrameFeatures::KAFKA_ACCESS, "kafka-access"),
+    (FrameFeatures::ID_TEXTS, "id-texts"),
 ];
 
 impl FrameFeatures {
@@ -34,10 +35,12 @@ impl FrameFeatures {
     pub(crate) const PROMOTED_JOBS: FrameFeatures = FrameFeatures(16);
     /// The log of ACLs and SCRAM credentials.
     pub(crate) const KAFKA_ACCESS: FrameFeatures = FrameFeatures(32);
+    /// Messages that keep the text of their id.
+    pub(crate) const ID_TEXTS: FrameFeatures = FrameFeatures(64);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {
-        match frame.kind {
+        let of_kind = match frame.kind {
             Kind::Message
             | Kind::LostRun
             | Kind::RemovedRun
@@ -48,7 +51,10 @@ impl FrameFeatures {
             Kind::RecordBatch if frame.gaps().is_none() => FrameFeatures::RECORD_BATCHES,
             Kind::RecordBatch => FrameFeatures::RECORD_BATCHES.union(FrameFeatures::BATCH_GAPS),
             Kind::BatchWithGaps => FrameFeatures::BATCH_GAPS,
-        }
+        };
+        let has_id_text =
+            frame.kind.has_messages() && frame.visit_messages(|_, message| message.id_text().is_none()) == Some(false);
+        if has_id_text { of_kind.union(FrameFeatures::ID_TEXTS) } else { of_kind }
     }
 
     /// Those that a `plimsoll.toml` or `copies.toml` lists. The rest of the file may be damaged.

@@ -8,6 +8,7 @@
 //! - A checkpoint repeats the complete state. The operations before it are no longer needed.
 
 use super::frame::LogId;
+use super::kept_lease::KeptLease;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -74,6 +75,7 @@ pub struct PendingMessage {
     /// How often it was delivered.
     pub deliveries: u32,
     /// It is not delivered again before this time: milliseconds since 1970, wall clock. 0: at once.
+    /// Negative: it is a [`KeptLease`].
     pub due_ms: i64,
     /// How long `due_ms` was ahead when it was recorded, in milliseconds. This follows from the timestamp of the frame,
     /// so it is 0 in an [`Operation`].
@@ -257,11 +259,12 @@ impl JournalState {
         let delay_ms = |due_ms: i64| u64::try_from(due_ms.saturating_sub(recorded_ms)).unwrap_or(0);
         match operation {
             Operation::Reserve(runs) => {
+                let due_ms = KeptLease::of_reservation(&runs).map_or(0, KeptLease::as_due_ms);
                 for offset in runs.into_iter().flat_map(range) {
                     self.reach(offset + 1)?;
                     if let Some(kept) = self.pending.get_mut(&offset) {
                         kept.deliveries = kept.deliveries.saturating_add(1);
-                        (kept.due_ms, kept.delay_ms) = (0, 0);
+                        (kept.due_ms, kept.delay_ms) = (due_ms, 0);
                     }
                 }
             }

@@ -15,6 +15,10 @@ use core::ops::Range;
 const SENT: u8 = 1;
 /// The tag of the field without bytes which says that the value is null.
 const NULL: u8 = 2;
+/// The tag of the field with the text of the message's id. It needs the feature `id-texts`.
+const ID_TEXT: u8 = 3;
+/// The longest text that this field holds.
+pub const ID_TEXT_BYTES_MAX: usize = u8::MAX as usize;
 /// The length of the value of a header that is null.
 const NULL_LENGTH: u32 = u32::MAX;
 
@@ -33,6 +37,8 @@ pub struct Message<'a> {
     headers: &'a [u8],
     /// The value. Empty if it is null: see [`Message::nulls`].
     pub value: &'a [u8],
+    /// Empty: it has none.
+    id_text: &'a [u8],
     is_null: bool,
     has_null_header: bool,
 }
@@ -50,8 +56,9 @@ impl<'a> Message<'a> {
     #[inline(always)]
     fn parse_body(kind_byte: u8, timestamp_ms: i64, body: &'a [u8]) -> Option<Message<'a>> {
         let (producer, sent_ms, key, is_null, has_null_header) = (None, None, None, false, false);
+        let (headers, id_text, value) = (&[][..], &[][..], body);
         let message =
-            Message { timestamp_ms, producer, sent_ms, key, headers: &[], value: body, is_null, has_null_header };
+            Message { timestamp_ms, producer, sent_ms, key, headers, value, id_text, is_null, has_null_header };
         // Most messages have only a value.
         if kind_byte == Kind::Message as u8 { Some(message) } else { Message::parse_fields(kind_byte, message) }
     }
@@ -71,6 +78,9 @@ impl<'a> Message<'a> {
                 match (rest.u8()?, rest.u8()?) {
                     (SENT, 8) if message.sent_ms.is_none() => message.sent_ms = Some(rest.u64()? as i64),
                     (NULL, 0) if !message.is_null => message.is_null = true,
+                    (ID_TEXT, length @ 1..) if message.id_text.is_empty() => {
+                        message.id_text = rest.take(length.into())?
+                    }
                     // An unknown field may change the meaning of what follows.
                     _ => return None,
                 }
@@ -113,6 +123,13 @@ impl<'a> Message<'a> {
             nulls.headers.extend(headers.filter(|((_, value), _)| value.is_none()).map(|(_, index)| index));
         }
         nulls
+    }
+
+    /// The text that was its id when it was first published. A dead letter and a retry keep it, beside an id of their
+    /// own. `None` also for a message that an earlier release has stored.
+    #[inline]
+    pub fn id_text(&self) -> Option<&'a [u8]> {
+        Some(self.id_text).filter(|text| !text.is_empty())
     }
 
     /// Whether its value is null, and not only empty.
@@ -184,23 +201,27 @@ impl Head<'_> {
 
     /// Appends the parts. The caller appends the value after them.
     pub fn encode(&self, out: &mut Vec<u8>) {
-        self.encode_with(out, &Nulls::NONE, self.sent_ms.is_some());
+        self.encode_with(out, &Nulls::NONE, None, self.sent_ms.is_some());
     }
 
     #[inline]
-    fn encode_with(&self, out: &mut Vec<u8>, nulls: &Nulls, has_fields: bool) {
+    fn encode_with(&self, out: &mut Vec<u8>, nulls: &Nulls, id_text: Option<&[u8]>, has_fields: bool) {
         if let Some((id, sequence)) = self.producer {
             out.extend_from_slice(&id.to_be_bytes());
             out.extend_from_slice(&sequence.to_be_bytes());
         }
         if has_fields {
-            out.push(u8::from(self.sent_ms.is_some()) + u8::from(nulls.value));
+            out.push(u8::from(self.sent_ms.is_some()) + u8::from(nulls.value) + u8::from(id_text.is_some()));
             if let Some(sent_ms) = self.sent_ms {
                 out.extend_from_slice(&[SENT, 8]);
                 out.extend_from_slice(&sent_ms.to_be_bytes());
             }
             if nulls.value {
                 out.extend_from_slice(&[NULL, 0]);
+            }
+            if let Some(text) = id_text {
+                out.extend_from_slice(&[ID_TEXT, text.len() as u8]);
+                out.extend_from_slice(text);
             }
         }
         if let Some(key) = self.key {
@@ -228,6 +249,7 @@ pub struct Batch {
     /// When the last of them is due.
     due: Due,
     layout: Layout,
+    has_id_text: bool,
 }
 
 /// What the bytes of a [`Batch`] are. The number is the kind byte of its frame.
@@ -251,7 +273,7 @@ impl Batch {
 
     /// A batch of messages that [`put_record`] has encoded.
     pub(crate) fn of_messages(count: u32, bytes: Vec<u8>, due: Due) -> Batch {
-        Batch { count, bytes, due, layout: Layout::Messages }
+        Batch { count, bytes, due, layout: Layout::Messages, has_id_text: false }
     }
 
     /// A batch that stays compressed.
@@ -259,7 +281,7 @@ impl Batch {
         let mut bytes = Vec::with_capacity(head.encoded_bytes() + records.len());
         head.encode_after_count(&mut bytes);
         bytes.extend_from_slice(records);
-        let batch = Batch { count: head.count, bytes, due, layout: Layout::Records };
+        let batch = Batch { count: head.count, bytes, due, layout: Layout::Records, has_id_text: false };
         assert_eq!(batch.head(), Some(*head), "readers accept the head");
         batch
     }
@@ -303,16 +325,36 @@ impl Batch {
         value_bytes: usize,
         value: impl FnOnce(&mut Vec<u8>),
     ) {
+        self.push_with_id_text(head, nulls, None, value_bytes, value);
+    }
+
+    /// The same for a message that keeps the text of its id. One over [`ID_TEXT_BYTES_MAX`] is left out.
+    #[inline]
+    pub(crate) fn push_with_id_text(
+        &mut self,
+        head: &Head<'_>,
+        nulls: &Nulls,
+        id_text: Option<&[u8]>,
+        value_bytes: usize,
+        value: impl FnOnce(&mut Vec<u8>),
+    ) {
+        let id_text = id_text.filter(|text| (1..=ID_TEXT_BYTES_MAX).contains(&text.len()));
+        self.has_id_text |= id_text.is_some();
         // Without a value it gets a list of fields, even an empty one. So every message has a byte, as `LENGTH_MIN` needs.
-        let has_fields = head.sent_ms.is_some() || value_bytes == 0;
+        let has_fields = head.sent_ms.is_some() || value_bytes == 0 || id_text.is_some();
         let begin = self.bytes.len();
         self.count += 1;
         self.due = self.due.with(head.headers.iter().map(|(name, value)| (name, value)));
         self.bytes.extend_from_slice(&[0, 0, 0, 0, head.kind_byte() | if has_fields { HAS_FIELDS } else { 0 }]);
-        head.encode_with(&mut self.bytes, nulls, has_fields);
+        head.encode_with(&mut self.bytes, nulls, id_text, has_fields);
         value(&mut self.bytes);
         let length = (self.bytes.len() - begin - 4) as u32;
         self.bytes[begin..begin + 4].copy_from_slice(&length.to_be_bytes());
+    }
+
+    #[inline]
+    pub(crate) fn has_id_text(&self) -> bool {
+        self.has_id_text
     }
 
     pub(crate) fn due(&self) -> Due {
@@ -353,7 +395,8 @@ impl Batch {
     pub(crate) fn push_stored(&mut self, message: &Message<'_>) {
         let headers: Vec<_> = message.headers().map(|(name, value)| (name.to_vec(), value.to_vec())).collect();
         let head = Head { producer: None, sent_ms: message.sent_ms, key: message.key, headers: &headers };
-        self.push_with_nulls(&head, &message.nulls(), message.value.len(), |out| out.extend_from_slice(message.value));
+        let (nulls, value) = (message.nulls(), message.value);
+        self.push_with_id_text(&head, &nulls, message.id_text(), value.len(), |out| out.extend_from_slice(value));
     }
 
     /// Leaves out so many offsets before the next message. Only a frame with gaps can hold the batch then.
@@ -391,7 +434,7 @@ pub(crate) fn put_record(out: &mut Vec<u8>, record: &Record<'_>, producer: Optio
     let flags = (u8::from(has_fields) * HAS_FIELDS) | (u8::from(record.header_count > 0) * HAS_HEADERS);
     let begin = out.len();
     out.extend_from_slice(&[0, 0, 0, 0, head.kind_byte() | flags]);
-    head.encode_with(out, &Nulls { value: record.value.is_none(), headers: Vec::new() }, has_fields);
+    head.encode_with(out, &Nulls { value: record.value.is_none(), headers: Vec::new() }, None, has_fields);
     if record.header_count > 0 {
         out.extend_from_slice(&record.header_count.to_be_bytes());
         for (name, value) in record.headers() {
@@ -606,7 +649,7 @@ mod tests {
             (4, 0xf1, "a run"),
             (4, 0xf5, "padding"),
             (4, 0xf6, "an unknown kind"),
-            (26, 3, "an unknown field"),
+            (26, 4, "an unknown field"),
             (27, 7, "a time of seven bytes"),
             (36, 0xff, "a key without an end"),
         ] {

@@ -27,6 +27,7 @@ pub(crate) mod history;
 pub mod job;
 pub mod journal;
 pub(crate) mod kafka_record;
+pub mod kept_lease;
 pub mod kind;
 pub mod layout;
 pub(crate) mod log_file;

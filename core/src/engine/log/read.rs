@@ -375,7 +375,9 @@ async fn raw_if_unchanged(
         return if place.is_there(log) { Err(damaged(place.end)) } else { Ok(None) };
     };
     let target = position.saturating_add(bytes_max);
-    let takes_any_frame = decodes_all && !may_have_compressed(io, log, offset);
+    // No released client can decode a message with the text of its id.
+    let may_have_id_texts = io.features().contains(FrameFeatures::ID_TEXTS);
+    let takes_any_frame = decodes_all && !may_have_id_texts && !may_have_compressed(io, log, offset);
     let mut from = SegmentPosition { position, ..place };
     if takes_any_frame {
         let boundary = sidecar::begin(io, log, place.origin.base, |places| places.boundary_before(target)).await;
@@ -386,7 +388,8 @@ async fn raw_if_unchanged(
         if needs_unpacking(&frame) || frame.is_run_without_messages() {
             return false;
         }
-        if !decodes_all && frame.visit_messages(|_, message| message.has_all_values()) == Some(false) {
+        let is_decodable = |_, it: Message<'_>| (decodes_all || it.has_all_values()) && it.id_text().is_none();
+        if (!decodes_all || may_have_id_texts) && frame.visit_messages(is_decodable) == Some(false) {
             return false;
         }
         let behind = at + frame.size() as u64;
@@ -718,6 +721,7 @@ pub(crate) struct StoredMessage {
     pub(crate) timestamp_ms: i64,
     pub(crate) attributes: Attributes,
     pub(crate) nulls: Nulls,
+    pub(crate) id_text: Option<Vec<u8>>,
     pub(crate) value: Bytes,
 }
 
@@ -727,6 +731,7 @@ impl StoredMessage {
             timestamp_ms: message.timestamp_ms,
             attributes: Attributes::of(message),
             nulls: message.nulls(),
+            id_text: message.id_text().map(Vec::from),
             value: Bytes::copy_from_slice(message.value),
         }
     }

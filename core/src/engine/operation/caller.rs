@@ -8,6 +8,7 @@ use crate::engine::acl::ProvisionedUser;
 use crate::engine::addresses::{ListenerId, Reached};
 use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
+use crate::engine::format::kept_lease::Holder;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::Offset;
@@ -74,6 +75,11 @@ pub(crate) struct Usage {
     pub(crate) worker: Option<u64>,
     /// It has asked that lists tell how long jobs have run.
     pub(crate) wants_run_times: bool,
+    pub(crate) wants_job_details: bool,
+    /// It has asked that its leases outlast a restart.
+    pub(crate) token: Option<u64>,
+    /// Its RESERVE does not create a queue, so it can't undo a deletion.
+    pub(crate) creates_no_queue: bool,
 }
 
 impl Usage {
@@ -99,6 +105,8 @@ pub(crate) struct Caller(Rc<CallerState>);
 struct CallerState {
     connection: ConnectionId,
     peer: String,
+    /// The name that its worker has given, or else `peer`.
+    shown_name: RefCell<Rc<str>>,
     reached: RefCell<Reached>,
     principal: RefCell<Principal>,
     /// The name under which it consumes, if it has given one.
@@ -145,6 +153,20 @@ impl Caller {
     /// Who consumes when it sends a request.
     pub(crate) fn consumer(&self) -> Consumer {
         self.0.name.borrow().clone().map_or(Consumer::Connection(self.connection()), Consumer::Named)
+    }
+
+    /// What lists of jobs call it.
+    pub(crate) fn shown_name(&self) -> Rc<str> {
+        self.0.shown_name.borrow().clone()
+    }
+
+    /// Whose leases from before a restart it may take up.
+    pub(crate) fn holder(&self) -> Option<Holder> {
+        match &*self.0.name.borrow() {
+            Some(name) => Some(Holder::of(name, 0)),
+            // The highest bit tells a token from a consumer that is named as the user.
+            None => self.usage().token.map(|token| Holder::of(self.principal().name(), token | 1 << 63)),
+        }
     }
 
     /// The consumer that it means by a name.
@@ -223,6 +245,7 @@ impl CallerControl {
     pub(crate) fn new(connection: ConnectionId, peer: String, principal: Principal) -> CallerControl {
         CallerControl(Caller(Rc::new(CallerState {
             connection,
+            shown_name: RefCell::new(peer.as_str().into()),
             peer,
             reached: RefCell::default(),
             principal: RefCell::new(principal),
@@ -252,6 +275,13 @@ impl CallerControl {
     /// Sets the name under which it consumes.
     pub(crate) fn set_name(&self, name: Option<&str>) {
         self.state().name.replace(name.map(|name| self.full_name(name)));
+    }
+
+    /// See `SessionCommand::Worker`.
+    pub(crate) fn set_worker(&self, name: Option<&str>, token: Option<u64>, creates_queues: bool) {
+        self.state().shown_name.replace(name.unwrap_or(self.peer()).into());
+        let mut usage = self.usage();
+        (usage.token, usage.creates_no_queue) = (token, !creates_queues);
     }
 
     pub(crate) fn end_input(&self) {

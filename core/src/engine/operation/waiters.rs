@@ -118,6 +118,11 @@ impl Waiters {
         first
     }
 
+    /// The operations that wait for this cause, in order of arrival.
+    pub(crate) fn of(&self, cause: &WakeCondition) -> impl Iterator<Item = OperationId> {
+        self.0.get(cause).into_iter().flatten().copied()
+    }
+
     pub(crate) fn take_all(&mut self) -> impl Iterator<Item = OperationId> + use<> {
         core::mem::take(&mut self.0).into_values().flatten()
     }

@@ -261,7 +261,7 @@ impl Group {
     pub(super) fn next_delivery(&self) -> Option<(Offset, Option<Hint>)> {
         let holder = self.holder.as_ref()?;
         Some(match holder.consumer {
-            Consumer::Connection(_) => (holder.next, holder.hint),
+            Consumer::Connection(_) | Consumer::Absent(_) => (holder.next, holder.hint),
             Consumer::Named(_) => (self.committed, holder.hint.filter(|_| self.committed == holder.next)),
         })
     }

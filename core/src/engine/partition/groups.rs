@@ -278,7 +278,7 @@ impl Groups {
         group.hold(caller, cx.now());
         match caller.consumer() {
             Consumer::Named(_) => self.watch_named(cx, topic, name.into()),
-            Consumer::Connection(_) => caller.usage().groups.push((topic.id(), name.into())),
+            Consumer::Connection(_) | Consumer::Absent(_) => caller.usage().groups.push((topic.id(), name.into())),
         }
         Ok(())
     }

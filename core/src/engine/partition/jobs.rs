@@ -5,6 +5,7 @@ use crate::engine::api::{JobsCommand, Reply};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
+use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::names;
 use crate::engine::operation::{Consumer, Operation, Outcome, Wait, WakeCondition};
 use crate::engine::partition::{NotPublished, Publisher};
@@ -51,6 +52,11 @@ impl Partition {
             JobsCommand::FindId { id } => {
                 let offsets = self.log().known_id(*id).map(|first| first.offset..first.offset + u64::from(first.count));
                 Ok(Outcome::Done(Reply::Offsets(offsets.unwrap_or_default())))
+            }
+            JobsCommand::FindIdTexts => {
+                let has_any = cx.io.features().contains(FrameFeatures::ID_TEXTS);
+                let offsets = if has_any { self.log().start().0..self.log().stable().0 } else { 0..0 };
+                Ok(Outcome::Done(Reply::Offsets(offsets)))
             }
             JobsCommand::NoteRetried { queue, jobs } => {
                 let (queue, topic) = self.queue(&names::folder(queue))?;

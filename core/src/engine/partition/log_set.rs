@@ -77,8 +77,9 @@ impl LogSet {
         wait_ms: u64,
     ) -> Option<Outcome> {
         let queues = || self.served(partitions).filter_map(|it| Some((it.queues.find(group)?, &it.topic)));
-        queues().find(|(queue, topic)| queue.has_lone_jobs() || queue.is_lone_job_due(cx, topic, false))?;
-        let is_due = queues().any(|(queue, topic)| queue.is_lone_job_due(cx, topic, false));
+        let worker = op.caller.usage().worker;
+        queues().find(|(queue, topic)| queue.has_lone_jobs() || queue.is_lone_job_due(cx, topic, worker, false))?;
+        let is_due = queues().any(|(queue, topic)| queue.is_lone_job_due(cx, topic, worker, false));
         queues().map(|(queue, _)| queue.holding(cx, &op.caller, op.received)).max()?.pause(cx, op, is_due, wait_ms)
     }
 

@@ -6,7 +6,7 @@ use super::queue::{self, ClaimRequest, Queue, ReserveRequest};
 use super::queues::{QueueCreation, no_queue};
 use super::settings::{self, Alteration};
 use super::topic::PartitionState;
-use crate::engine::api::{GroupCommand, LogCommand, QueueCommand, QueueReport, Reply, Request, SeekTo};
+use crate::engine::api::{GroupCommand, JobCounts, LogCommand, QueueCommand, QueueReport, Reply, Request, SeekTo};
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
@@ -51,8 +51,12 @@ impl Partition {
             LogCommand::Status => done(Reply::Status(Box::new(self.status(cx)))),
             LogCommand::Describe => self.reads.describe(cx, &self.topic, op),
             LogCommand::Groups => done(Reply::Groups(self.group_status())),
-            LogCommand::Queues if op.caller.usage().wants_run_times => {
+            LogCommand::Queues if op.caller.usage().wants_job_details => {
                 done(Reply::Queues(self.queue_status(cx).collect()))
+            }
+            LogCommand::Queues if op.caller.usage().wants_run_times => {
+                let timed = |report| QueueReport { details: JobCounts::default(), ..report };
+                done(Reply::Queues(self.queue_status(cx).map(timed).collect()))
             }
             LogCommand::Queues => {
                 let plain = |queue: &Queue| QueueReport { status: queue.status(cx, &self.topic), ..Default::default() };
@@ -111,7 +115,9 @@ impl Partition {
                 queue::check_settings(cx, &self.topic, settings)?;
                 self.open(cx, op, full_name, at, **settings)
             }
-            QueueCommand::Reserve { makes: true, .. } if !self.has_group(group) => {
+            QueueCommand::Reserve { makes: true, .. }
+                if !self.has_group(group) && !op.caller.usage().creates_no_queue =>
+            {
                 self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
             }
             QueueCommand::Configure { .. } if self.queues.is_being_created(group) => {
@@ -123,18 +129,19 @@ impl Partition {
             }
             QueueCommand::Reserve { max, wait_ms, lease_ms, meta, shares_reply, .. } => {
                 let (queue, topic) = self.queue(group)?;
-                let lease_ms = queue.lease_ms(cx, lease_ms);
+                let lease_ms = queue.lease_ms_for(cx, op, lease_ms);
                 let request = ReserveRequest { max, wait_ms, lease_ms, meta, shares_reply, share_bytes_max: None };
                 queue.reserve(cx, topic, op, request, reserved)
             }
             QueueCommand::Claim { ref claim, lease_ms, meta, shares_reply } => {
                 let (queue, topic) = self.queue(group)?;
-                let request =
-                    ClaimRequest { claim: claim.clone(), until: cx.now().after_ms(lease_ms), meta, shares_reply };
+                let until = cx.now().after_ms(queue.lease_ms_for(cx, op, Some(lease_ms)));
+                let request = ClaimRequest { claim: claim.clone(), until, meta, shares_reply };
                 queue.claim(cx, topic, op, request, reserved)
             }
             QueueCommand::Reassign { ref claim, lease_ms } => {
                 let (queue, topic) = self.queue(group)?;
+                let lease_ms = queue.lease_ms_for(cx, op, Some(lease_ms));
                 done(queue.reassign(cx, topic, op, (claim, lease_ms)))
             }
             QueueCommand::Confirm { ref offsets, any, level } => {
@@ -181,6 +188,11 @@ impl Partition {
                 let of = consumer.as_ref().map(|name| Consumer::Named(op.caller.full_name(name)));
                 done(Reply::Pending(self.queue(group)?.0.pending(cx, op, (Offset(from), max), (idle_ms, of.as_ref()))))
             }
+            QueueCommand::Busy { offset, for_ms, fills_worker } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.note_busy(cx, topic, op, Offset(offset), (for_ms, fills_worker))
+            }
+            QueueCommand::ListDone { max } => done(Reply::DoneJobs(self.queue(group)?.0.done_jobs(cx, max))),
             QueueCommand::Consumers => done(Reply::Consumers(self.queue(group)?.0.consumers(cx, op))),
             QueueCommand::Abort { offset, delay_ms, ref error } => {
                 let (queue, topic) = self.queue(group)?;

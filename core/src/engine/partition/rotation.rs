@@ -61,7 +61,9 @@ impl Partitions {
                 }
                 is_paused
             }
-            Request::Queue { command: QueueCommand::Reserve { makes: true, .. }, .. } if is_new || is_incomplete => {
+            Request::Queue { command: QueueCommand::Reserve { makes: true, .. }, .. }
+                if is_incomplete || (is_new && !op.caller.usage().creates_no_queue) =>
+            {
                 match self.create_queue_in(cx, op, set, &NewQueue { name: name.into(), ..NewQueue::default() }) {
                     Err(error) => round.error = Some(error),
                     Ok(Outcome::Wait(wait)) if is_new => round.unfinished.extend(wait.causes),

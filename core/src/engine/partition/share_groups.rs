@@ -36,7 +36,7 @@ impl Partition {
     }
 
     pub(crate) fn is_lone_job_due(&self, cx: &Context, queue: &str) -> bool {
-        self.queues.find(queue).is_some_and(|queue| queue.is_lone_job_due(cx, &self.topic, true))
+        self.queues.find(queue).is_some_and(|queue| queue.is_lone_job_due(cx, &self.topic, None, true))
     }
 
     /// Runs a RESERVE, and returns its outcome with the key of the queue. `None`: it has no such queue, or can't be

@@ -7,13 +7,13 @@
 //! A redrive is a retry without that header, so all readers of the topic get the message.
 //!
 //! Letters outlive their topic. Those of an earlier topic of the same name belong to no queue, like those of a deleted
-//! queue.
+//! queue, even if another queue has its name now.
 
 use super::redrive::{self, CheckLimits, RedriveResult};
 use super::script::{Client, Script, ScriptOrder};
 use crate::engine::api::{
     Attributes, Body, Content, Item, Level, LogContents, Messages, PartitionList, PartitionName, PendingStatus,
-    Publish, ReadFrom, Reply, Request, SeekTo, TopicRef, WaitingKind, command, name_of,
+    Publish, QueueContents, ReadFrom, Reply, Request, SeekTo, TopicRef, WaitingKind, command, name_of,
 };
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::message::Message;
@@ -45,6 +45,8 @@ pub(crate) struct FailedJobsRequest {
     /// Only these. Empty: all.
     pub(crate) only: OrderedSet<u64>,
     pub(crate) key: Option<Vec<u8>>,
+    /// The text of the id with which the job was published.
+    pub(crate) id: Option<Vec<u8>>,
     /// A part of the value or of the error.
     pub(crate) text: Option<Vec<u8>>,
     /// Only those that are younger than the topic, and so not of an earlier topic of the same name.
@@ -97,8 +99,7 @@ struct RequestProgress {
 
 /// The work queues of the topic. A retry for one that is gone would reach nobody.
 struct Queues {
-    /// The producer id of the letters of each, by its name.
-    producers: OrderedMap<Vec<u8>, u64>,
+    by_name: OrderedMap<Vec<u8>, QueueContents>,
     topic_created_ms: i64,
 }
 
@@ -106,19 +107,22 @@ impl Queues {
     /// The name of the queue to which a letter goes back.
     fn of<'a>(&self, letter: &Message<'a>) -> Option<&'a [u8]> {
         let name = noted(letter, "group")?;
-        (self.producers.contains_key(name) && !self.is_older_than_topic(letter)).then_some(name)
+        let queue = self.by_name.get(name)?;
+        // The id is certain, whatever the clock did. The time is for a letter that a repair or an import has renumbered.
+        let is_its_own = letter.producer.is_some_and(|(producer, _)| producer == queue.letters_producer);
+        (is_its_own || (letter.timestamp_ms > queue.created_ms && !self.is_older_than_topic(letter))).then_some(name)
     }
 
     /// The escaped name of the queue that has given up the letter's job, and the job's offset.
     fn job_of(&self, letter: &Message<'_>) -> Option<(String, u64)> {
         let (name, (producer, _)) = (noted(letter, "group")?, letter.producer?);
-        self.producers.get(name).filter(|own| **own == producer)?;
+        self.by_name.get(name).filter(|queue| queue.letters_producer == producer)?;
         Some((names::escape(str::from_utf8(name).ok()?).into(), job_offset(letter)?))
     }
 
     fn is_older_than_topic(&self, letter: &Message<'_>) -> bool {
         // The id is certain, whatever the clock did. The time is for a queue that was made again in the same topic.
-        let is_of_a_queue = |(id, _)| self.producers.values().any(|own| *own == id);
+        let is_of_a_queue = |(id, _)| self.by_name.values().any(|queue| queue.letters_producer == id);
         letter.timestamp_ms <= self.topic_created_ms && !letter.producer.is_some_and(is_of_a_queue)
     }
 }
@@ -319,9 +323,8 @@ impl FailedJobsRequest {
             );
             return Err(RequestError::new(Code::NoGroup, message));
         }
-        let producers =
-            all.iter().map(|queue| (names::unescape(&queue.name).as_bytes().into(), queue.letters_producer));
-        Ok(Queues { producers: producers.collect(), topic_created_ms: created_ms })
+        let by_name = all.into_iter().map(|queue| (names::unescape(&queue.name).as_bytes().into(), queue));
+        Ok(Queues { by_name: by_name.collect(), topic_created_ms: created_ms })
     }
 
     /// Reads on. Also returns the offsets of those that were not dealt with. `None`: there are no more.
@@ -363,6 +366,7 @@ impl FailedJobsRequest {
             && self.jobs.first().is_none_or(is_named)
             && self.group.as_ref().is_none_or(is_of)
             && self.key.as_ref().is_none_or(|key| letter.key == Some(key))
+            && self.id.as_ref().is_none_or(|id| letter.id_text() == Some(id))
             && self.text.as_ref().is_none_or(has)
     }
 
@@ -386,8 +390,8 @@ impl FailedJobsRequest {
         let (mut attributes, mut nulls) = (Attributes::of(letter), letter.nulls());
         attributes.forget_fate(&mut nulls);
         attributes.headers.push((job::QUEUE.into(), queue.into()));
-        let content =
-            Content::message(attributes, &nulls, Body::from(Bytes::copy_from_slice(letter.value)), letter.producer);
+        let value = Body::from(Bytes::copy_from_slice(letter.value));
+        let content = Content::with_id_text(attributes, &nulls, value, letter.producer, letter.id_text());
         let publish = Publish { topic: self.topic.clone(), level: Level::Accepted, id: letter.producer, content };
         command::Republish { topic: self.topic.clone(), publish }.into()
     }

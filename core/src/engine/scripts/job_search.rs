@@ -20,12 +20,15 @@ const FOUND_MAX: usize = 1000;
 pub(crate) struct JobFilter {
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) ids: Vec<Id>,
+    /// A retry and an imported message have this text, but another id.
+    pub(crate) id_text: Option<Vec<u8>>,
 }
 
 impl JobFilter {
     fn matches(&self, message: &Message<'_>) -> bool {
         self.key.as_deref().is_some_and(|key| message.key == Some(key))
             || message.producer.is_some_and(|id| self.ids.contains(&id))
+            || self.id_text.as_deref().is_some_and(|text| message.id_text() == Some(text))
     }
 
     pub(crate) async fn search(&self, client: &Client, log: TopicRef, from: u64) -> Result<SearchResult, RequestError> {

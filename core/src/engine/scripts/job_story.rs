@@ -8,6 +8,7 @@
 //! durable.
 
 use super::failed::{REDRIVE_QUEUE, job_offset, noted};
+use super::job_ids::id_texts;
 use super::job_search::JobFilter;
 use super::script::{Client, Script, ScriptOrder};
 use crate::engine::api::{
@@ -18,6 +19,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
 use crate::engine::format::producers::Id;
 use crate::engine::format::{layout, names};
+use crate::engine::ordered::OrderedSet;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -46,6 +48,8 @@ pub(crate) enum JobName {
     },
     /// Any of them.
     Ids(Vec<Id>),
+    /// Instead of telling of these jobs, it lists the texts of their ids.
+    TextsOf(OrderedSet<u64>),
 }
 
 /// What the log has at the offset of a job.
@@ -54,6 +58,7 @@ enum StoredJob {
         time_ms: i64,
         due_ms: Option<i64>,
         only_queue: Option<Vec<u8>>,
+        id_text: Option<Vec<u8>>,
     },
     /// Or it never had a message for readers: a marker, or an aborted record.
     Removed,
@@ -95,6 +100,9 @@ impl JobQuery {
                     return Ok(Reply::Searched(Box::new(searched)));
                 }
                 place(partition).follow(client, offset, &mut steps).await?;
+            }
+            JobName::TextsOf(offsets) => {
+                return Ok(Reply::IdTexts(id_texts(client, self.topic.clone(), &offsets).await?));
             }
             JobName::Ids(ids) => {
                 for place in logs.iter().map(place) {
@@ -147,7 +155,12 @@ impl<'a> JobPartition<'a> {
                 if let JobState::Failed(JobFailure { retry: Some(offset), .. }) = step.state {
                     next = self.step_of_retry(client, offset, &step.queue).await?;
                 }
-                client.keep(size_of::<JobStep>() + step.queue.len() + step.state.error_bytes());
+                client.keep(
+                    size_of::<JobStep>()
+                        + step.queue.len()
+                        + step.id_text.as_ref().map_or(0, Vec::len)
+                        + step.state.error_bytes(),
+                );
                 steps.push(step);
             }
         }
@@ -172,7 +185,8 @@ impl<'a> JobPartition<'a> {
         messages.for_each(|item| match item {
             Item::Message { offset: at, message, .. } if at == offset => {
                 let (time_ms, only_queue) = (message.timestamp_ms, message.only_queue().map(Vec::from));
-                stored = StoredJob::Message { time_ms, due_ms: message.due_ms(), only_queue };
+                let id_text = message.id_text().map(Vec::from);
+                stored = StoredJob::Message { time_ms, due_ms: message.due_ms(), only_queue, id_text };
             }
             _ => {}
         });
@@ -186,9 +200,13 @@ impl<'a> JobPartition<'a> {
         JobInQueue { queue, stage, is_paused }: JobInQueue,
         stored: &StoredJob,
     ) -> Result<JobStep, RequestError> {
-        let time_ms = if let StoredJob::Message { time_ms, .. } = stored { Some(*time_ms) } else { None };
+        let (time_ms, id_text) = match stored {
+            StoredJob::Message { time_ms, id_text, .. } => (Some(*time_ms), id_text.clone()),
+            StoredJob::Removed | StoredJob::Invisible => (None, None),
+        };
         let state = match (stage, stored) {
             (JobStage::Skipped, _) => JobState::Skipped,
+            (JobStage::Done(job), _) => JobState::Done(Some(job)),
             (JobStage::Pending(pending), _) if pending.run.is_some() => JobState::Pending(pending),
             (JobStage::Finished { is_cancelled, letters }, _) => {
                 match self.find_letter(client, (offset, time_ms), &queue, letters).await? {
@@ -196,7 +214,7 @@ impl<'a> JobPartition<'a> {
                     DeadLetterSearch::Incomplete => JobState::Unknown,
                     DeadLetterSearch::Absent => match (is_cancelled, stored) {
                         (Some(true), _) => JobState::Cancelled,
-                        (Some(false), StoredJob::Message { .. }) => JobState::Done,
+                        (Some(false), StoredJob::Message { .. }) => JobState::Done(None),
                         // Retention may have removed it before it ran.
                         _ => JobState::Unknown,
                     },
@@ -212,7 +230,7 @@ impl<'a> JobPartition<'a> {
             }
             (JobStage::Unseen | JobStage::Ready, _) => JobState::Ready,
         };
-        Ok(JobStep { partition: self.partition.index, offset, queue, is_paused, time_ms, state })
+        Ok(JobStep { partition: self.partition.index, offset, queue, is_paused, time_ms, id_text, state })
     }
 
     /// Reads all dead letters of the partition. Their times can't narrow that, because the clock may have been set.
@@ -234,8 +252,8 @@ impl<'a> JobPartition<'a> {
                 match letter.producer.filter(|(producer, _)| *producer == letters.producer) {
                     Some(id) if is_of_job => found = Some((dead, at, id, failure_of(letter))),
                     Some((_, sequence)) => count += u32::from(sequence < letters.stored),
-                    // An earlier queue of this name has given it up, or this one before a repair.
-                    None => is_in_doubt |= is_of_job,
+                    // This queue has given it up before a repair, unless an earlier one of its name has.
+                    None => is_in_doubt |= is_of_job && letter.timestamp_ms >= letters.since_ms,
                 }
             };
             let is_whole = each_letter(client, dead, visit).await?;
@@ -246,7 +264,9 @@ impl<'a> JobPartition<'a> {
             return Ok(if is_certain { DeadLetterSearch::Absent } else { DeadLetterSearch::Incomplete });
         };
         let in_queues = client.call(command::LocateJob { topic: Some(dead.as_str().into()), offset: letter }).await?;
-        let is_closed = |it: &JobInQueue| it.queue == REDRIVE_QUEUE && matches!(it.stage, JobStage::Finished { .. });
+        let is_closed = |it: &JobInQueue| {
+            it.queue == REDRIVE_QUEUE && matches!(it.stage, JobStage::Finished { .. } | JobStage::Done(_))
+        };
         let retry = client.call(command::FindId { topic: self.topic(), id }).await?.next();
         Ok(DeadLetterSearch::Found(JobFailure { is_open: !in_queues.iter().any(is_closed), retry, ..failure }))
     }

@@ -44,7 +44,7 @@ pub(crate) fn attempts(
         check_limits(&attributes, value.len())?;
         let mut nulls = letter.nulls();
         nulls.headers.retain(|index| usize::from(*index) < attributes.headers.len());
-        let content = Content::message(attributes, &nulls, Body::from(value.clone()), Some(id));
+        let content = Content::with_id_text(attributes, &nulls, Body::from(value.clone()), Some(id), letter.id_text());
         Ok(Request::Publish(Publish { topic: topic.clone(), level: Level::Accepted, id: Some(id), content }))
     };
     let whole = Attributes { sent_ms: None, ..Attributes::of(letter) };

@@ -6,7 +6,8 @@ use super::rights::{self, Grants, MissingRight};
 use crate::engine::access::{Right, Users, host};
 use crate::engine::acl::{AccessChange, show_host};
 use crate::engine::api::{
-    GroupCommand, KafkaGroupCommand, LogCommand, QueueCommand, RecordChange, Request, SeekTo, TopicCommand, name_of,
+    GroupCommand, JobsCommand, KafkaGroupCommand, LogCommand, QueueCommand, RecordChange, Request, SeekTo,
+    TopicCommand, name_of,
 };
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
@@ -63,6 +64,10 @@ impl UnreportedRefusals {
         };
         let Err(missing) = checked else { return Ok(()) };
         let verb = request.verb();
+        // Lists ask for the ids of their jobs unbidden, also for users who may only observe.
+        if matches!(request, Request::Jobs { command, .. } if **command == JobsCommand::FindIdTexts) {
+            return Err(denial(principal.name(), verb, missing));
+        }
         let needs = match missing {
             MissingRight::Acl { operation: Some(operation), resource, name } => {
                 let name = String::from_iter(name.chars().take(NAME_CHARS_MAX));

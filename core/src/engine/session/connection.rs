@@ -417,6 +417,7 @@ impl Session {
         self.knows_partitions = features.partitions;
         self.caller.usage().worker = features.worker;
         self.caller.usage().wants_run_times = features.run_times;
+        self.caller.usage().wants_job_details = features.job_details;
         let number = self.replies.open(None);
         self.replies.answer_with(number, reply);
     }

@@ -421,7 +421,12 @@ impl Sessions {
             SessionCommand::Reset => {
                 session.caller.set_principal(sign_in::principal(cx, &session.identity));
                 session.caller.set_name(None);
+                session.caller.set_worker(None, None, true);
                 Reply::Reset
+            }
+            SessionCommand::Worker { name, token, creates_queues } => {
+                session.caller.set_worker(name.as_deref(), *token, *creates_queues);
+                Reply::Done
             }
             SessionCommand::Consumer { name } => {
                 session.caller.set_name(Some(name));

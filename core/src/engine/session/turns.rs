@@ -163,6 +163,8 @@ impl Turn {
             || match self.request() {
                 Request::Session { command: SessionCommand::Quit } => session.has_scripts(),
                 Request::Session { command: SessionCommand::Reset | SessionCommand::Ping } => false,
+                // Clients send it ahead of their first request, as they do ENABLE, and expect no refusal.
+                Request::Session { command: SessionCommand::Worker { .. } } => true,
                 Request::Session { .. } => cx.phase() == Phase::Starting,
                 _ => false,
             };

@@ -12,6 +12,7 @@ pub(super) const TRANSACTIONS: &str = "transactions";
 pub(super) const CAUSES: &str = "causes";
 pub(super) const PARTITIONS: &str = "partitions";
 pub(super) const RUN_TIMES: &str = "run-times";
+pub(super) const JOB_DETAILS: &str = "job-details";
 /// It is followed by `=` and a number.
 pub(super) const WORKER: &str = "worker";
 
@@ -27,6 +28,8 @@ pub struct Features {
     pub(crate) partitions: bool,
     /// `QUEUES` and `PENDING` tell how long jobs have run.
     pub(crate) run_times: bool,
+    /// Messages have the text of their id, and lists tell of jobs that are done, keep failing or hang.
+    pub(crate) job_details: bool,
     /// The number that all connections of one worker share.
     pub(crate) worker: Option<u64>,
 }
@@ -55,6 +58,7 @@ impl Features {
         self.causes |= enabled.contains(&CAUSES);
         self.partitions |= enabled.contains(&PARTITIONS);
         self.run_times |= enabled.contains(&RUN_TIMES);
+        self.job_details |= enabled.contains(&JOB_DETAILS);
         Ok(enabled)
     }
 }

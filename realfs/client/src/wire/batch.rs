@@ -75,6 +75,13 @@ impl<'a> Message<'a> {
         Some((numbers.next()??, u32::try_from(numbers.next()??).ok()?))
     }
 
+    /// The text that was its id, such as `order-77`. A dead letter and a retry keep it. `None` unless the request asked
+    /// for META after [`Client::enable_job_details`](crate::Client::enable_job_details), and if the text has more than
+    /// 255 bytes or a broker before 0.7.0 has stored the message.
+    pub fn id_text(&self) -> Option<String> {
+        self.attribute(b"idText=").map(decoded_text)
+    }
+
     /// How often a work queue has delivered it, this time included. `None` outside of work queues, or if the request didn't ask for
     /// META.
     pub fn deliveries(&self) -> Option<u64> {

@@ -60,6 +60,9 @@ pub struct Job<'a> {
     pub id: Option<&'a str>,
     /// When it is delivered.
     pub due: Due,
+    /// For `plimsoll import`: the text of the id that the message had in its first topic.
+    #[doc(hidden)]
+    pub earlier_id: Option<&'a str>,
 }
 
 impl<'a> Job<'a> {
@@ -95,7 +98,7 @@ impl<'a> Job<'a> {
 
 impl<'a> From<Publication<'a>> for Job<'a> {
     fn from(message: Publication<'a>) -> Job<'a> {
-        Job { message, id: None, due: Due::Now }
+        Job { message, ..Job::default() }
     }
 }
 
@@ -126,6 +129,10 @@ pub fn encode_job_with_nulls(
     append_number(out, job.message.value.len() as u64);
     append_attributes(out, &job.message);
     append_id(out, job.id.map(Id::Text));
+    if let Some(text) = job.earlier_id {
+        out.extend_from_slice(b" idText=");
+        percent::encode(out, text.as_bytes());
+    }
     append_due(out, job.due);
     nulls.append(out);
     out.push(b'\n');

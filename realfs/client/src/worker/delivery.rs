@@ -49,6 +49,8 @@ pub struct Delivery {
     pub partition: u32,
     /// Its offset. It stays the same when the queue delivers the job again.
     pub offset: u64,
+    /// The text of the id with which it was published, such as `order-77`.
+    pub id_text: Option<String>,
     /// The message itself.
     pub value: Vec<u8>,
     /// Its key.
@@ -78,6 +80,7 @@ impl Delivery {
         Delivery {
             partition: message.partition,
             offset: message.offset,
+            id_text: message.id_text(),
             value: message.value.to_vec(),
             key: message.key().map(Cow::into_owned),
             headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),

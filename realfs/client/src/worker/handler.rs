@@ -14,7 +14,7 @@ use crate::transaction::Transaction;
 use crate::wire::Message;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -43,7 +43,15 @@ pub(super) struct HandlerPolicy<'a, H> {
 impl<'a, H> HandlerPolicy<'a, H> {
     pub(super) fn new(client: &mut Client, plan: &'a Plan, handler: &'a H) -> Result<Self, Error> {
         client.enable_partitions();
-        let settings = Settings::read(client, plan)?;
+        client.enable_job_details();
+        let settings = match Settings::read(client, plan) {
+            // Only now. Later it would undo a deletion, and run all jobs of the topic again.
+            Err(error) if error.is(Code::NoGroup) && plan.creates_queue => {
+                create_queue(client, plan)?;
+                Settings::read(client, plan)?
+            }
+            settings => settings?,
+        };
         // The slot repeats requests itself. A client that did so would not see a stop meanwhile.
         (client.0.options.reconnect_for, client.0.options.start_timeout) = (Duration::ZERO, Duration::ZERO);
         // A lease must see each new connection before a request is sent on it.
@@ -51,12 +59,17 @@ impl<'a, H> HandlerPolicy<'a, H> {
         let _stop = StopOnDrop(plan.stopper.clone());
         Ok(HandlerPolicy { handler, plan, settings, failures: Failures::default(), has_rejected: false, _stop })
     }
+
+    fn note_success(&mut self) {
+        self.failures = Failures::default();
+        self.plan.lacks_queue.store(false, Ordering::Relaxed);
+    }
 }
 
 impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for HandlerPolicy<'_, H> {
     type Job = Delivery;
     type Error = Error;
-    const REPEATS_EXTENSIONS: bool = true;
+    const ENDS_WITH_LEASE: bool = false;
 
     fn reservation(&mut self, client: &mut Client) -> Result<Option<Reservation>, Error> {
         if let Some(notice) = self.plan.damage.poll(client, self.plan.topic.as_deref(), &self.plan.queue) {
@@ -70,7 +83,13 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
 
     fn on_no_job(&mut self, client: &mut Client, why: NoJob<Error>) -> Result<ControlFlow<()>, Error> {
         match why {
-            NoJob::Idle | NoJob::Gap => self.failures = Failures::default(),
+            NoJob::Idle | NoJob::Gap => self.note_success(),
+            NoJob::Error(error) if error.is(Code::NoGroup) && self.plan.creates_queue => {
+                if !self.plan.lacks_queue.swap(true, Ordering::Relaxed) {
+                    (self.plan.report)(&Notice::QueueDeleted { queue: self.plan.queue.clone() });
+                }
+                thread::sleep(Duration::from_millis(WAIT_MS));
+            }
             NoJob::Error(error) if is_temporary(&error) || spares_a_partition(client, self.plan, &error) => {
                 thread::sleep(self.failures.add(self.plan, error));
             }
@@ -80,7 +99,7 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
     }
 
     fn accept(&mut self, _log: &str, message: &Message<'_>) -> Delivery {
-        self.failures = Failures::default();
+        self.note_success();
         Delivery::of(message)
     }
 
@@ -111,7 +130,7 @@ struct Settings {
 
 impl Settings {
     fn read(client: &mut Client, plan: &Plan) -> Result<Settings, Error> {
-        let all = match queue_settings(client, plan) {
+        let all = match client.configure(plan.topic.as_deref(), &plan.queue, &[]) {
             Err(error) if is_damage(&error) => settings_of_a_healthy_partition(client, plan)?.ok_or(error)?,
             all => all?,
         };
@@ -152,17 +171,6 @@ fn partitions_without_queue(client: &mut Client, plan: &Plan) -> Result<usize, E
 /// Whether the error may be that of one damaged partition, while others can still have jobs.
 fn spares_a_partition(client: &mut Client, plan: &Plan, error: &Error) -> bool {
     is_damage(error) && settings_of_a_healthy_partition(client, plan) != Ok(None)
-}
-
-fn queue_settings(client: &mut Client, plan: &Plan) -> Result<Vec<(String, String)>, Error> {
-    let (topic, queue) = (plan.topic.as_deref(), &plan.queue);
-    match client.configure(topic, queue, &[]) {
-        Err(error) if error.is(Code::NoGroup) && plan.creates_queue => {
-            create_queue(client, plan)?;
-            client.configure(topic, queue, &[])
-        }
-        all => all,
-    }
 }
 
 /// `None`: the topic is gone, has only one partition, or none of them serves the queue. Every error is temporary.

@@ -9,8 +9,11 @@ use crate::level::Level;
 use crate::session::DEFAULT_TOPIC;
 use crate::transaction::Transaction;
 use crate::transport::now;
-use crate::wire::{Batch, Delivered};
-use std::time::Duration;
+use crate::wire::{Batch, Delivered, Word};
+use std::time::{Duration, Instant};
+
+/// An extension is also how a slot learns that it has lost its job, as to a timeout that was set after the job began.
+const EXTENSION_INTERVAL_MAX: Duration = Duration::from_secs(1);
 
 /// The log that a job comes from.
 #[derive(Clone)]
@@ -47,12 +50,14 @@ pub(super) struct Lease<'a> {
     lease_ms: u64,
     /// The number of the last connection whose broker is known to have the job.
     connection: u64,
+    /// When the job was reserved, or the last extension that succeeded was sent.
+    extended: Instant,
 }
 
 impl<'a> Lease<'a> {
     /// For a job that the client has just reserved.
     pub(super) fn new(client: &Client, origin: Origin, queue: &'a str, job: Fingerprint, lease_ms: u64) -> Lease<'a> {
-        Lease { origin, queue, job, lease_ms, connection: client.0.connections }
+        Lease { origin, queue, job, lease_ms, connection: client.0.connections, extended: Instant::now() }
     }
 
     pub(super) fn origin(&self) -> &Origin {
@@ -63,14 +68,29 @@ impl<'a> Lease<'a> {
         self.job.offset
     }
 
-    /// A third of the lease, so that one late extension does not lose it.
+    /// At most a third of the lease, so that one late extension does not lose it.
     pub(super) fn extension_interval(&self) -> Duration {
-        Duration::from_millis(self.lease_ms) / 3
+        (Duration::from_millis(self.lease_ms) / 3).min(EXTENSION_INTERVAL_MAX)
+    }
+
+    /// Whether it has ended by now, unless the broker has restarted.
+    pub(super) fn has_run_out(&self) -> bool {
+        self.extended.elapsed() >= Duration::from_millis(self.lease_ms)
+    }
+
+    /// Asks the broker not to give this job to the worker for so long, because one of its slots runs it without a lease.
+    pub(super) fn tell_busy(&mut self, client: &mut Client, for_ms: u64, fills_worker: bool) -> Result<(), Error> {
+        let mut words = vec![Word::Name(self.queue), Word::Number(self.job.offset), Word::Number(for_ms)];
+        words.extend(fills_worker.then_some(Word::Text("ALL")));
+        self.send(client, |client, log| now(client.0.ask("BUSY", log, &words, "OK", |_| Some(()))))
     }
 
     pub(super) fn extend(&mut self, client: &mut Client) -> Result<(), Error> {
         let (queue, offset, lease_ms) = (self.queue, self.job.offset, self.lease_ms);
-        self.send(client, |client, log| client.extend(log, queue, offset, lease_ms))
+        let sent = Instant::now();
+        self.send(client, |client, log| client.extend(log, queue, offset, lease_ms))?;
+        self.extended = sent;
+        Ok(())
     }
 
     pub(super) fn fail(&mut self, client: &mut Client, delay_ms: u64, reason: Option<&str>) -> Result<(), Error> {
@@ -128,7 +148,7 @@ impl<'a> Lease<'a> {
     /// 2. The new broker gives offset 7 to another job, which a second slot reserves under the same consumer name.
     /// 3. The first slot confirms offset 7. The results of the other job are refused, and it never runs again.
     ///
-    /// Without a consumer name a new connection has no lease, so the broker refuses step 3.
+    /// Without a consumer name a lease belongs to one slot, so the broker refuses step 3.
     fn check_job(&mut self, client: &mut Client) -> Result<(), Error> {
         let is_same_connection = client.0.connection.is_some() && client.0.connections == self.connection;
         if is_same_connection || client.0.options.consumer.is_none() {

@@ -30,6 +30,20 @@ pub enum Notice {
         /// The job.
         offset: u64,
     },
+    /// Every slot is held by a handler that runs on although the worker has lost its job. The worker takes no job until
+    /// one of them returns.
+    #[non_exhaustive]
+    Stuck {
+        /// How many slots it has.
+        slots: usize,
+    },
+    /// The worker's queue was deleted. It waits until somebody creates it again, because a new queue would run all jobs
+    /// of the topic once more.
+    #[non_exhaustive]
+    QueueDeleted {
+        /// The name of the queue.
+        queue: String,
+    },
     /// Messages were removed before the queue had delivered them.
     Gap {
         /// The first offset that is gone.
@@ -84,6 +98,14 @@ impl fmt::Display for Notice {
             Notice::LeaseLost { offset, error } => write!(f, "offset {offset} may run again: {error}"),
             Notice::TimedOut { offset } => {
                 write!(f, "offset {offset} has timed out; a handler can't be stopped, so it runs until it returns")
+            }
+            Notice::Stuck { slots } => write!(
+                f,
+                "jobs that have timed out or were lost hold every slot ({slots}), so no other job runs; let the \
+                 handler ask should_stop, or restart the worker"
+            ),
+            Notice::QueueDeleted { queue } => {
+                write!(f, "{queue:?} was deleted; the worker waits until somebody creates it again")
             }
             Notice::Gap { first, next } => {
                 write!(f, "offsets {first} to {} were removed before they were delivered", next.saturating_sub(1))

@@ -3,11 +3,12 @@
 //! This module is for that command. It can change in any release.
 
 pub use super::damage::DamageWatch;
+pub use super::slot::is_temporary;
 
 use crate::client::Client;
 use crate::error::Error;
 use crate::transaction::Transaction;
-use crate::wire::Message;
+use crate::wire::{Message, percent};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -21,8 +22,9 @@ pub trait Policy: Send {
     type Job: Send;
     /// Why the worker ends.
     type Error: From<Error> + Send;
-    /// Whether an extension is repeated after a temporary error. Otherwise any error counts as the loss of the lease.
-    const REPEATS_EXTENSIONS: bool;
+    /// Whether the job must end when the broker has not been reached for a whole lease. Otherwise the slot keeps trying,
+    /// because a broker that starts begins the lease anew.
+    const ENDS_WITH_LEASE: bool;
 
     /// The terms of the next reservation. `None` ends this slot.
     ///
@@ -68,6 +70,30 @@ pub trait Policy: Send {
     }
 }
 
+/// How a connection works on jobs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct WorkerTerms<'a> {
+    /// For lists, in place of its address.
+    pub name: Option<&'a str>,
+    /// Its leases outlast a restart of the broker, for a connection with this token or with its consumer's name.
+    pub token: Option<u64>,
+    /// Its reservations don't create a missing queue.
+    pub creates_no_queue: bool,
+}
+
+impl WorkerTerms<'_> {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut request = b"WORKER".to_vec();
+        if let Some(name) = self.name {
+            request.extend_from_slice(b" name=");
+            percent::encode_name(&mut request, name);
+        }
+        request.extend(self.token.iter().flat_map(|token| format!(" token={token}").into_bytes()));
+        request.extend_from_slice(if self.creates_no_queue { b" no-create\n" } else { b"\n" });
+        request
+    }
+}
+
 /// The terms on which a slot asks for a job.
 #[derive(Clone, Copy, Debug)]
 pub struct Reservation {
@@ -84,7 +110,7 @@ pub struct Reservation {
 pub enum NoJob<E> {
     /// The queue has none that is ready.
     Idle,
-    /// The reply had only removed messages. Jobs may follow them.
+    /// The reply had only removed messages, or a job that another slot still runs. Other jobs may follow.
     Gap,
     /// A request has failed.
     Error(E),

@@ -3,8 +3,10 @@
 use super::lease::{Lease, Origin};
 use super::notice::Notice;
 use super::policy::{DamageWatch, GiveBack, NoJob, Policy, Reservation, Settled};
+use super::runs::{Run, Runs};
 use super::stopper::Stopper;
 use crate::backoff::Backoff;
+use crate::cause::Cause;
 use crate::client::Client;
 use crate::error::{Code, Error};
 use crate::history::Fingerprint;
@@ -19,6 +21,9 @@ use std::time::{Duration, Instant};
 
 /// The broker may notice a timeout a little later than the worker.
 const AFTER_TIMEOUT: Duration = Duration::from_millis(50);
+/// How often a slot tells the broker of a job that it runs without a lease, and for how long that holds.
+const BUSY_INTERVAL: Duration = Duration::from_secs(1);
+const BUSY_MS: u64 = 5000;
 
 /// What the slots of a worker share.
 pub(super) struct Plan {
@@ -27,6 +32,10 @@ pub(super) struct Plan {
     /// `None`: that of the queue.
     pub(super) lease_ms: Option<u64>,
     pub(super) creates_queue: bool,
+    /// Its queue was deleted, and that was reported.
+    pub(super) lacks_queue: AtomicBool,
+    pub(super) slots: usize,
+    pub(super) runs: Runs,
     pub(super) damage: DamageWatch,
     pub(super) report: Box<dyn Fn(&Notice) + Send + Sync>,
     pub(super) stopper: Stopper,
@@ -54,12 +63,16 @@ pub(super) struct Slot<'a, P> {
     pub(super) client: Client,
     pub(super) plan: &'a Plan,
     pub(super) policy: P,
+    /// As far as the slot knows, the broker can withhold a job from its worker.
+    pub(super) knows_busy: bool,
 }
 
 struct Reserved<'a, J> {
     job: J,
     deliveries: u64,
     lease: Lease<'a>,
+    /// `None`: the job runs a second time, because the broker is too old to withhold it.
+    run: Option<Run<'a>>,
     /// When the timeout of the queue ends it.
     deadline: Option<Instant>,
 }
@@ -90,7 +103,7 @@ impl<'a, P: Policy> Slot<'a, P> {
     }
 
     fn reserve(&mut self, reservation: Reservation) -> Result<Reserved<'a, P::Job>, NoJob<P::Error>> {
-        let Plan { topic, queue, report, .. } = self.plan;
+        let Plan { topic, queue, runs, report, .. } = self.plan;
         let batch = self.client.reserve(topic.as_deref(), queue, 1, reservation.wait_ms, reservation.lease_ms, true);
         let batch = batch.map_err(|error| NoJob::Error(error.into()))?;
         let origin = Origin::of(&batch, topic.as_deref());
@@ -102,22 +115,35 @@ impl<'a, P: Policy> Slot<'a, P> {
             }
         }
         let message = reserved.ok_or(if batch.is_empty() { NoJob::Idle } else { NoJob::Gap })?;
-        let job = self.policy.accept(origin.log(), &message);
         let (deliveries, fingerprint) = (message.deliveries().unwrap_or(1), Fingerprint::of(&message));
-        let lease = Lease::new(&self.client, origin, queue, fingerprint, reservation.lease_ms);
+        let run = runs.begin((message.partition, fingerprint));
+        let job = (run.is_some() || !self.knows_busy).then(|| self.policy.accept(origin.log(), &message));
+        let mut lease = Lease::new(&self.client, origin, queue, fingerprint, reservation.lease_ms);
+        let Some(job) = job else { return Err(self.pass_over(&mut lease)) };
         let deadline = reservation.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-        Ok(Reserved { job, deliveries, lease, deadline })
+        Ok(Reserved { job, deliveries, lease, run, deadline })
+    }
+
+    /// Gives back a job that another slot still runs. A broker that has restarted may not know of that.
+    fn pass_over(&mut self, lease: &mut Lease<'_>) -> NoJob<P::Error> {
+        let mut told = lease.tell_busy(&mut self.client, BUSY_MS, false);
+        if told.as_ref().is_err_and(|error| error.is(Code::BadRequest)) {
+            self.knows_busy = false;
+            told = lease.fail(&mut self.client, 0, None);
+        }
+        told.map_or_else(|error| NoJob::Error(error.into()), |()| NoJob::Gap)
     }
 
     /// Runs the job on another thread, so that this one can extend the lease, and survives a panic.
-    fn run(&mut self, Reserved { job, deliveries, mut lease, deadline }: Reserved<'a, P::Job>) -> Settled {
+    fn run(&mut self, Reserved { job, deliveries, mut lease, run, deadline }: Reserved<'a, P::Job>) -> Settled {
         let (plan, origin, offset) = (self.plan, lease.origin().clone(), lease.offset());
         let report = |notice| (plan.report)(&origin.locate(notice));
         let is_lost = Arc::new(AtomicBool::new(false));
         let note_loss = |error: Error| {
             is_lost.store(true, Ordering::Relaxed);
             // The broker's clock began to run a little earlier.
-            if error.is(Code::NotReserved) && deadline.is_some_and(|at| Instant::now() + AFTER_TIMEOUT >= at) {
+            let is_late = deadline.is_some_and(|at| Instant::now() + AFTER_TIMEOUT >= at);
+            if error.known_cause() == Some(Cause::TimedOut) || (error.is(Code::NotReserved) && is_late) {
                 report(Notice::TimedOut { offset });
                 return None;
             }
@@ -127,17 +153,20 @@ impl<'a, P: Policy> Slot<'a, P> {
         let (kept, handled) = thread::scope(|scope| {
             let (running, ended) = channel();
             let thread = scope.spawn(|| {
-                let _running = running;
+                let _running = (run, running);
                 self.policy.handle(job, &is_lost)
             });
             let kept = Self::keep_lease(&mut self.client, plan, &mut lease, deadline, &ended).map_err(note_loss);
+            if kept.is_err() {
+                Self::await_handler(&mut self.client, plan, &mut lease, &ended);
+            }
             (kept, thread.join().unwrap_or_else(|panic| Err(text_of(&*panic))))
         });
         if let Err(reason) = &handled {
             report(Notice::Failed { offset, reason: reason.clone() });
         }
         let settled = match (kept, handled) {
-            (Err(error), _) => return error.map_or(Settled::TimedOut, Settled::LeaseLost),
+            (Err(error), _) => Ok(error.map_or(Settled::TimedOut, Settled::LeaseLost)),
             (Ok(()), Err(reason)) => self.give_back(&mut lease, deliveries, &reason),
             (Ok(()), Ok(results)) => match self.settle(&mut lease, |lease, client| lease.confirm(client, &results)) {
                 Err(error) if is_fault_of(&results, &error) => {
@@ -148,7 +177,24 @@ impl<'a, P: Policy> Slot<'a, P> {
                 confirmed => confirmed.map(|()| Settled::Confirmed),
             },
         };
-        settled.unwrap_or_else(|error| note_loss(error).map_or(Settled::TimedOut, Settled::Unrecorded))
+        let settled = settled.unwrap_or_else(|error| note_loss(error).map_or(Settled::TimedOut, Settled::Unrecorded));
+        // The worker may get the job again now. Without this request, that takes a few seconds.
+        if is_lost.load(Ordering::Relaxed) && self.client.is_ready() {
+            let _ = lease.tell_busy(&mut self.client, 0, false);
+        }
+        settled
+    }
+
+    /// Waits for a handler that has lost its job. Meanwhile the worker's other slots must not get that job, or one that
+    /// hangs would take them all. Errors are ignored, because [`Slot::pass_over`] makes up for a missed request.
+    fn await_handler(client: &mut Client, plan: &Plan, lease: &mut Lease<'_>, ended: &Receiver<()>) {
+        let mut hung = None;
+        while ended.recv_timeout(BUSY_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            if hung.is_none() && hung.insert(plan.runs.note_hung()).number == plan.slots {
+                (plan.report)(&Notice::Stuck { slots: plan.slots });
+            }
+            let _ = lease.tell_busy(client, BUSY_MS, plan.runs.hung() == plan.slots);
+        }
     }
 
     /// Extends the lease until the sender of `ended` is dropped. It also tries that at the deadline, and less and less
@@ -167,7 +213,7 @@ impl<'a, P: Policy> Slot<'a, P> {
         {
             match lease.extend(client) {
                 Ok(()) => (pause, failures) = (interval, Failures::default()),
-                Err(error) if P::REPEATS_EXTENSIONS && is_temporary(&error) => {
+                Err(error) if is_temporary(&error) && !(P::ENDS_WITH_LEASE && lease.has_run_out()) => {
                     pause = failures.add(plan, error).min(interval);
                 }
                 Err(error) => return Err(error),
@@ -200,18 +246,25 @@ impl<'a, P: Policy> Slot<'a, P> {
         lease: &mut Lease<'_>,
         request: impl Fn(&mut Lease<'_>, &mut Client) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let mut failures = Failures::default();
+        let (mut failures, mut in_doubt) = (Failures::default(), None);
         loop {
             let error = match request(lease, &mut self.client) {
+                // The attempt whose reply was lost may have settled the job.
+                Err(error) if error.is(Code::NotReserved) && P::ENDS_WITH_LEASE => {
+                    return Err(in_doubt.unwrap_or(error));
+                }
                 // The primary has settled the job, so a repetition would only be told that it is not reserved.
                 Err(error) if error.is(Code::NotReplicated) => return Err(error),
+                Err(error) if P::ENDS_WITH_LEASE && lease.has_run_out() => return Err(in_doubt.unwrap_or(error)),
                 Err(error) if self.policy.repeats(&error, failures.count) => error,
                 result => return result,
             };
+            if error.is_indeterminate() || error.is(Code::Halted) {
+                in_doubt = Some(error.clone());
+            }
             // An extension needs no room on the disk or in a topic.
             let limit = match matches!(error, Error::Broker(_)).then(|| lease.extend(&mut self.client)) {
                 Some(Ok(())) => lease.extension_interval(),
-                Some(Err(error)) if !P::REPEATS_EXTENSIONS => return Err(error),
                 // The next attempt tells whether the lease is lost.
                 _ => Duration::MAX,
             };
@@ -232,7 +285,7 @@ fn is_fault_of(results: &Transaction, error: &Error) -> bool {
 }
 
 /// Whether the same request can succeed later.
-pub(super) fn is_temporary(error: &Error) -> bool {
+pub fn is_temporary(error: &Error) -> bool {
     use Code::{DiskFull, Halted, OverCapacity, OverMemory, QueueFull, Starting, Stopping, TooManyConnections};
     let codes = [DiskFull, Halted, OverCapacity, OverMemory, QueueFull, Starting, Stopping, TooManyConnections];
     error.is_indeterminate()

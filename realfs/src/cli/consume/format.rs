@@ -11,7 +11,7 @@ use std::io::{self, Write};
 pub(super) enum Format {
     /// The value and a newline. On a terminal, control characters are escaped
     Text,
-    /// One JSON object on each line: offset, time_ms, partition (if there are several), key, headers, value
+    /// One JSON object on each line: offset, time_ms, partition (if there are several), id_text, key, headers, value
     Json,
     /// The value and nothing else, unchanged also on a terminal
     Raw,
@@ -48,6 +48,8 @@ struct Json {
     /// Left out for a single log, because an older `import` refuses the field.
     #[serde(skip_serializing_if = "Option::is_none")]
     partition: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id_text: Option<String>,
     #[serde(flatten)]
     key: Option<Key>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -97,6 +99,7 @@ impl Json {
             offset: message.offset,
             time_ms: message.time_ms(),
             partition,
+            id_text: message.id_text(),
             key: message.key().map(|key| text_or_hex(&key, Key::Text, Key::Hex)),
             headers: message
                 .decoded_headers()

@@ -15,6 +15,7 @@ use std::process::Command;
 const VARIABLE_BYTES_MAX: usize = 128 << 10;
 /// Room for what the shell and the command add when they start other programs.
 const RESERVE_BYTES: usize = 64 << 10;
+const ID: &str = "PLIMSOLL_ID";
 
 /// A message for which a command is run.
 pub(crate) struct Task {
@@ -25,13 +26,14 @@ pub(crate) struct Task {
     value: Vec<u8>,
     /// Where the message comes from. These always fit into the environment.
     origin: [(&'static str, Option<String>); 7],
-    /// The key and the headers.
+    /// The id, the key and the headers.
     metadata: Vec<(String, Vec<u8>)>,
 }
 
 impl Task {
     pub(crate) fn new(topic: &str, log: &str, group: Option<&str>, message: &Message<'_>) -> Task {
         let key = message.key().map(|key| ("PLIMSOLL_KEY".to_owned(), key.into_owned()));
+        let id = message.id_text().map(|id| (ID.to_owned(), id.into_bytes()));
         let headers = message.decoded_headers().map(|(name, value)| {
             let name = String::from_utf8_lossy(&name).replace(|c: char| !c.is_ascii_alphanumeric(), "_");
             (format!("PLIMSOLL_HEADER_{name}"), value.into_owned())
@@ -50,7 +52,7 @@ impl Task {
                 ("PLIMSOLL_DELIVERIES", message.deliveries().map(|count| count.to_string())),
                 ("PLIMSOLL_TIME_MS", message.time_ms().map(|time| time.to_string())),
             ],
-            metadata: key.into_iter().chain(headers).collect(),
+            metadata: id.into_iter().chain(key).chain(headers).collect(),
         }
     }
 
@@ -74,6 +76,8 @@ impl Task {
                 None => command.env_remove(name),
             };
         }
+        // A worker that another one's command has started must not pass on that job's id.
+        command.env_remove(ID);
         let mut room = room(command);
         let mut omitted = Vec::new();
         for (name, value) in &self.metadata {

@@ -22,6 +22,7 @@ pub(super) struct Line {
     pub(super) time_ms: Option<i64>,
     pub(super) sent_ms: Option<i64>,
     pub(super) id: Option<Id>,
+    pub(super) id_text: Option<String>,
     pub(super) content: Content,
 }
 
@@ -48,6 +49,7 @@ impl Line {
             time_ms: fields.time,
             sent_ms: fields.sent.or(fields.time),
             id: id.and_then(|(producer, sequence)| producer.parse().ok().zip(sequence.parse().ok())),
+            id_text: fields.id_text.filter(|text| !text.is_empty()),
             content,
         })
     }
@@ -65,6 +67,7 @@ impl Line {
             time_ms: None,
             sent_ms: record.ts,
             id: None,
+            id_text: None,
             content: record.into_content()?,
         })
     }
@@ -95,6 +98,8 @@ struct Fields<'a> {
     #[serde(alias = "sent_ms")]
     sent: Option<i64>,
     id: Option<String>,
+    #[serde(alias = "idText")]
+    id_text: Option<String>,
     log: Option<u64>,
     offset: Option<u64>,
     /// The key decides where a message goes, because the topic can have another number of partitions.

@@ -18,8 +18,8 @@ use super::line::Line;
 use super::reader::Reader;
 use super::replaced::{CompactedKeys, compaction_key};
 use indicatif::ProgressBar;
-use plimsoll_client::wire::encode_publish_with_nulls;
-use plimsoll_client::{Error, Level, Position, Publication, Publisher, TopicStatus};
+use plimsoll_client::wire::encode_job_with_nulls;
+use plimsoll_client::{Error, Job, Level, Position, Publication, Publisher, TopicStatus};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
@@ -373,9 +373,11 @@ impl Topic {
         let id = origin.map(|origin| origin.id(variant));
         self.reader.publisher.label(line.number);
         let message = Publication { value, key: key.as_deref(), headers, sent_ms: line.sent_ms, id };
-        if let Some(partition) = line.target {
-            let mut request = Vec::new();
-            encode_publish_with_nulls(&mut request, Some(self.name_of(partition)?), self.level, &message, nulls)?;
+        if line.target.is_some() || line.id_text.is_some() {
+            let (mut request, mut job) = (Vec::new(), Job::from(message));
+            job.earlier_id = line.id_text.as_deref();
+            let log = line.target.map(|partition| self.name_of(partition)).transpose()?;
+            encode_job_with_nulls(&mut request, log.or(self.reader.publisher.topic()), self.level, &job, nulls)?;
             self.reader.publisher.push_encoded(&request, NonZeroU32::MIN)?;
         } else {
             self.reader.publisher.push_with_nulls(&message, nulls)?;

@@ -6,6 +6,7 @@ use super::super::partitions::Log;
 use super::super::place::TopicAddress;
 use super::super::positions::MessageName;
 use super::super::table::{Column, When};
+use super::ids::Ids;
 use super::paging::{Entry, Paging, job_column};
 use super::{brief, text};
 use crate::letters::{Letter, Source};
@@ -49,10 +50,11 @@ pub(super) struct ListArgs {
 
 /// What `retry` and `discard` need.
 #[derive(clap::Args, Debug)]
-#[command(group(ArgGroup::new("which").required(true).multiple(true).args(["jobs", "key", "text", "all"])))]
+#[command(group(ArgGroup::new("which").required(true).multiple(true).args(["jobs", "ids", "key", "text", "all"])))]
 #[command(after_help = "\
 Examples:
   plimsoll queue retry mails 0:17 2:5 --topic orders
+  plimsoll queue retry mails --id order-77 --topic orders
   plimsoll queue retry mails --text timeout --topic orders
   plimsoll queue discard mails --all --topic orders
 
@@ -67,11 +69,13 @@ pub(super) struct SettleArgs {
     filter: Filter,
     /// Only these, from the column `job` (such as 0:17) or `letter` of `queue failed`
     jobs: Vec<MessageName>,
+    #[command(flatten)]
+    ids: Ids,
     /// Bare numbers are offsets of letters, even if failed jobs have the same offsets
     #[arg(long, requires = "jobs")]
     letters: bool,
     /// All letters
-    #[arg(long, conflicts_with_all = ["jobs", "key", "text"])]
+    #[arg(long, conflicts_with_all = ["jobs", "ids", "key", "text"])]
     all: bool,
     /// Print a JSON object
     #[arg(long)]
@@ -124,6 +128,7 @@ pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure
             // An older broker does not take the names of jobs.
             columns.push(job_column());
         }
+        columns.push(("id", When::IfAny, |letter| text(letter.id_text.clone())));
         let logs: Vec<Log> =
             sources.iter().map(|source| Log { name: source.name.clone(), partition: source.partition }).collect();
         let mut is_empty = true;
@@ -156,7 +161,7 @@ impl Entry for Letter {
 
     fn object(&self) -> Value {
         let number = |name: &str| self.noted(name).and_then(|value| value.parse::<u64>().ok());
-        json!({
+        let mut object = json!({
             "letter": self.offset,
             "queue": self.noted("group"),
             "offset": number("offset"),
@@ -166,7 +171,11 @@ impl Entry for Letter {
             "error": self.noted("error"),
             "key": self.key.as_deref().map(String::from_utf8_lossy),
             "value": String::from_utf8_lossy(&self.value),
-        })
+        });
+        if let Some(id) = &self.id_text {
+            object["id_text"] = id.as_str().into();
+        }
+        object
     }
 }
 
@@ -182,6 +191,16 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
     }
     let mut client = args.at.connection.connect()?.with_partitions();
     let (topic, which) = (Some(args.at.topic.as_str()), args.filter.which());
+    for id in &args.ids.texts {
+        let found = client.failed_jobs_with_id(topic, which.queue, id)?;
+        if found.is_empty() {
+            hints::tell_if_without_queues(&mut client, verb, &args.at.topic);
+            let advice = "`plimsoll job --id` tells what has become of it";
+            return Err(Failure::Refused(format!("nothing was {done}: no failed job has the id {id:?}; {advice}")));
+        }
+        jobs.extend(found);
+    }
+    let asked = (BTreeSet::from_iter(&jobs).len() + BTreeSet::from_iter(&letters).len()) as u64;
     if !letters.is_empty()
         && !args.letters
         && let Some(ambiguity) = find_ambiguity(&mut client, &args.at.topic, &which, &letters)?
@@ -197,7 +216,7 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         (false, true) => client.retry_jobs(topic, &which, &jobs)?,
         (false, false) => client.discard_jobs(topic, &which, &jobs)?,
     };
-    if args.jobs.is_empty() {
+    if asked == 0 {
         count += if retries { client.retry(topic, &which, None)? } else { client.discard(topic, &which, None)? };
     } else if !letters.is_empty() {
         count += match retries {
@@ -212,10 +231,9 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
     if count == 0 {
         hints::tell_if_without_queues(&mut client, verb, &args.at.topic);
     }
-    if retries && args.jobs.is_empty() && which.queue.is_none() {
+    if retries && asked == 0 && which.queue.is_none() {
         hints::tell_of_letters_without_queue(&mut client, verb, &args.at.topic, &which);
     }
-    let asked = args.jobs.iter().collect::<BTreeSet<_>>().len() as u64;
     if count < asked {
         let advice = "name jobs that `plimsoll queue failed` lists for this queue, by its first column";
         return Err(Failure::Refused(format!("NOT {done}: {} of the {asked} named; {advice}", asked - count)));

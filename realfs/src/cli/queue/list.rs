@@ -89,7 +89,7 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
         if rows.is_empty() && !all {
             hints::tell_of_queues_elsewhere(client, "queue list", &at.topic, None);
         }
-        rows.iter().filter(|row| row.queue.slow > 0).for_each(warn_of_slow_jobs);
+        rows.iter().for_each(warn_of_trouble);
         if shown.json {
             writeln!(out, "{}", escape::json(&rows.iter().map(object).collect::<Value>()))?;
         } else {
@@ -161,10 +161,22 @@ fn count_pages(mut read_from: impl FnMut(u64) -> Result<Page, Error>) -> Option<
     Some(count)
 }
 
-fn warn_of_slow_jobs(Row { topic, queue, .. }: &Row) {
+fn warn_of_trouble(Row { topic, queue, .. }: &Row) {
     let (name, longest) = (&queue.group, time::span(queue.longest_ms));
-    let advice = "`plimsoll queue pending` names it, and `queue alter --timeout` ends such jobs";
-    complain("queue list", format_args!("a job of {name} in {topic} may hang: it has run for {longest}; {advice}"));
+    if queue.slow > 0 {
+        let advice = "`plimsoll queue pending` names it, and `queue alter --timeout` ends such jobs";
+        complain("queue list", format_args!("a job of {name} in {topic} may hang: it has run for {longest}; {advice}"));
+    }
+    if queue.failing > 0 {
+        let what = format!("jobs of {name} in {topic} that have failed ten times or more: {}", queue.failing);
+        let advice = "`plimsoll queue pending` has their errors, and `queue alter --max-deliveries` gives them up";
+        complain("queue list", format_args!("{what}; {advice}"));
+    }
+    if queue.hung > 0 {
+        let what = format!("jobs of {name} in {topic} that still run after a timeout or a lost lease: {}", queue.hung);
+        let all = if queue.stuck_workers > 0 { ", and they hold every slot of a worker" } else { "" };
+        complain("queue list", format_args!("{what}{all}; restart their workers"));
+    }
 }
 
 fn add(row: &mut Row, Row { queue, failed, partitions, .. }: Row) {
@@ -209,5 +221,9 @@ fn object(Row { topic, queue, failed, .. }: &Row) -> Value {
         "failed": failed,
         "longest_ms": queue.longest_ms,
         "slow": queue.slow,
+        "done": queue.done,
+        "failing": queue.failing,
+        "hung": queue.hung,
+        "stuck_workers": queue.stuck_workers,
     })
 }

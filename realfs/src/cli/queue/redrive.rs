@@ -151,7 +151,7 @@ fn show(args: &Args, mut client: Client, tally: &mut Tally) -> Result<(), Failur
 
 fn print_json(out: &mut impl Write, letter: &Letter, back_at: Option<u64>) -> Result<(), Failure> {
     let number = |name: &str| letter.noted(name).and_then(|value| value.parse::<u64>().ok());
-    let object = serde_json::json!({
+    let mut object = serde_json::json!({
         "job": letter.job().map(|job| job.to_string()),
         "partition": letter.partition,
         "dead_offset": letter.offset,
@@ -163,6 +163,9 @@ fn print_json(out: &mut impl Write, letter: &Letter, back_at: Option<u64>) -> Re
         "value_bytes": letter.value.len(),
         "back_at": back_at,
     });
+    if let Some(id) = &letter.id_text {
+        object["id_text"] = id.as_str().into();
+    }
     Ok(writeln!(out, "{}", escape::json(&object))?)
 }
 
@@ -174,6 +177,9 @@ fn print_text(out: &mut impl Write, letter: &Letter, has_partitions: bool) -> Re
     }
     if let Some(job) = letter.job().filter(|_| has_partitions) {
         write!(out, " job={job}")?;
+    }
+    if let Some(id) = &letter.id_text {
+        write!(out, " id={}", escape::text(id))?;
     }
     if let Some(key) = &letter.key {
         write!(out, " key={}", String::from_utf8_lossy(key).escape_default())?;

@@ -4,6 +4,7 @@ use super::super::failure::{Failure, Unreplicated, complain, say};
 use super::super::place::TopicAddress;
 use super::super::positions::MessageRange;
 use super::super::{hints, partitions};
+use super::ids::Ids;
 use plimsoll_client::{Code, JobState, Position};
 
 /// Let jobs run now that are scheduled, or wait for a retry
@@ -11,6 +12,7 @@ use plimsoll_client::{Code, JobState, Position};
 #[command(after_help = "\
 Examples:
   plimsoll queue run mails 0:1207 @orders
+  plimsoll queue run mails --id order-77 @orders
 
 The jobs become ready in this work queue only. With --order key they still wait for earlier jobs of their keys.
 
@@ -20,19 +22,21 @@ pub(super) struct Args {
     /// The work queue
     group: String,
     /// The jobs, as `pub` or `queue scheduled` printed them, or ranges such as 2:17-20
-    #[arg(required = true)]
+    #[arg(required_unless_present = "ids")]
     jobs: Vec<MessageRange>,
+    #[command(flatten)]
+    ids: Ids,
     #[command(flatten)]
     at: TopicAddress,
 }
 
 /// Returns how many of the jobs did not wait for a time.
-pub(super) fn run_now(Args { group, jobs, at }: &Args) -> Result<usize, Failure> {
+pub(super) fn run_now(Args { group, jobs, ids, at }: &Args) -> Result<usize, Failure> {
     let mut client = at.connection.connect()?;
     hints::tell_if_without_queues(&mut client, "queue run", &at.topic);
     let logs = partitions::logs(&mut client, &at.topic)?;
     // A wrong name is found before anything is changed.
-    let names = jobs.iter().flat_map(MessageRange::names);
+    let names = jobs.iter().flat_map(MessageRange::names).chain(ids.jobs(&mut client, &at.topic, group)?);
     let jobs = names.map(|job| Ok((job, job.log(&at.topic, &logs)?))).collect::<Result<Vec<_>, Failure>>()?;
     let (mut refused, mut unreplicated) = (0, Unreplicated::default());
     for (job, log) in jobs {

@@ -1,11 +1,12 @@
 //! `plimsoll queue scheduled` and `cancel`: messages that wait in a work queue.
 
 use super::super::failure::{Failure, Unreplicated, complain, say};
-use super::super::partitions::{self, needs_positions};
+use super::super::partitions::{self, Log, needs_positions};
 use super::super::place::TopicAddress;
 use super::super::positions::MessageRange;
 use super::super::table::{Column, When};
 use super::super::time;
+use super::ids::{Ids, WithId};
 use super::paging::{Entry, Paging, job_column};
 use super::text;
 use plimsoll_client::{Client, Code, PendingState, Position, Waiting};
@@ -29,6 +30,7 @@ pub(super) struct ListArgs {
 #[command(after_help = "\
 Examples:
   plimsoll queue cancel mails 0:1207 2:17 --topic orders
+  plimsoll queue cancel mails --id order-77 --topic orders
   plimsoll queue cancel --all-queues 0:1207 --topic orders
 
 The message stays in the topic: ordered groups get it, and so does a work queue that is created later.
@@ -39,18 +41,21 @@ pub(super) struct CancelArgs {
     #[arg(required_unless_present = "all_queues")]
     group: Option<String>,
     /// The jobs, as `pub` or `queue scheduled` printed them, or ranges such as 2:17-20
-    #[arg(required_unless_present = "all_queues")]
+    #[arg(required_unless_present_any = ["all_queues", "ids"])]
     jobs: Vec<MessageRange>,
-    /// Cancel these messages in every work queue of the topic
-    #[arg(long, value_name = "JOBS", num_args = 1.., conflicts_with_all = ["group", "jobs"])]
-    all_queues: Vec<MessageRange>,
+    #[command(flatten)]
+    ids: Ids,
+    /// Cancel these messages, or those of --id, in every work queue of the topic
+    #[arg(long, value_name = "JOBS", num_args = 0.., conflicts_with_all = ["group", "jobs"])]
+    all_queues: Option<Vec<MessageRange>>,
     #[command(flatten)]
     at: TopicAddress,
 }
 
-const COLUMNS: [Column<Waiting>; 2] = [
+const COLUMNS: [Column<WithId<Waiting>>; 3] = [
     ("offset", When::Always, |message| message.offset.to_string()),
     ("due", When::Always, |message| text(message.at_ms.map(time::show))),
+    WithId::COLUMN,
 ];
 
 impl Entry for Waiting {
@@ -79,7 +84,7 @@ pub(super) fn list(ListArgs { group, paging }: &ListArgs) -> Result<(), Failure>
             for message in &mut page {
                 message.partition = log.partition;
             }
-            Ok(page)
+            WithId::ask(client, log, page)
         })
     })
 }
@@ -90,17 +95,19 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
     let logs = partitions::logs(&mut client, topic)?;
     // A wrong name is found before anything is cancelled.
     let mut jobs = Vec::new();
-    for job in args.jobs.iter().chain(&args.all_queues).flat_map(MessageRange::names) {
-        let log = job.log(topic, &logs)?.name.as_str();
-        let queues = match &args.group {
-            Some(group) => vec![group.clone()],
-            None => client.queues(Some(log))?.into_iter().map(|queue| queue.group).collect(),
-        };
-        if queues.is_empty() {
-            let advice = "create it first with `plimsoll queue create`";
-            return Err(Failure::Refused(format!("topic {log} has no work queue, so nothing was cancelled; {advice}")));
+    for job in args.jobs.iter().chain(args.all_queues.iter().flatten()).flat_map(MessageRange::names) {
+        let log = job.log(topic, &logs)?;
+        jobs.push((job, log.name.as_str(), chosen_queues(&mut client, args, std::slice::from_ref(log))?));
+    }
+    if !args.ids.texts.is_empty() {
+        // A retry has a position of its own in each queue.
+        for queue in chosen_queues(&mut client, args, &logs)? {
+            for job in args.ids.jobs(&mut client, topic, &queue)? {
+                jobs.push((job, job.log(topic, &logs)?.name.as_str(), vec![queue.clone()]));
+            }
         }
-        jobs.push((job, log, queues));
+    } else if jobs.is_empty() {
+        return Err(Failure::Usage("name the jobs after --all-queues, or with --id".to_owned()));
     }
     let (mut refused, mut unreplicated) = (0, Unreplicated::default());
     let mut later: BTreeMap<(&str, String), Vec<u64>> = BTreeMap::new();
@@ -135,6 +142,20 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
     }
     unreplicated.check()?;
     Ok(refused)
+}
+
+/// The queue that is named, or else all those of these logs.
+fn chosen_queues(client: &mut Client, args: &CancelArgs, logs: &[Log]) -> Result<Vec<String>, Failure> {
+    let mut queues = Vec::from_iter(args.group.clone());
+    for log in logs.iter().filter(|_| args.group.is_none()) {
+        let new = client.queues(Some(&log.name))?.into_iter().map(|queue| queue.group);
+        queues.extend(Vec::from_iter(new.filter(|name| !queues.contains(name))));
+    }
+    if queues.is_empty() {
+        let (log, advice) = (&logs[0].name, "create it first with `plimsoll queue create`");
+        return Err(Failure::Refused(format!("topic {log} has no work queue, so nothing was cancelled; {advice}")));
+    }
+    Ok(queues)
 }
 
 fn why_not(client: &mut Client, topic: &str, queue: &str, offset: u64) -> Result<&'static str, Failure> {

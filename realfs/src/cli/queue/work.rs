@@ -14,7 +14,7 @@ use super::super::seek::seek_to;
 use super::super::stdout;
 use super::super::values;
 use super::terms::{Settings, Terms};
-use plimsoll_client::worker_policy::{DamageWatch, GiveBack, NoJob, Policy, Reservation, Settled};
+use plimsoll_client::worker_policy::{DamageWatch, GiveBack, NoJob, Policy, Reservation, Settled, is_temporary};
 use plimsoll_client::{Client, Code, Error, Message, Notice, Options, SeekTo, Stopper, Transaction, Worker};
 use plimsoll_core::engine::format::layout;
 use std::io::{self, Write};
@@ -36,7 +36,7 @@ Examples:
 
 The command is run by `sh -c`, with the message on its standard input, and PLIMSOLL_TOPIC, PLIMSOLL_GROUP, PLIMSOLL_OFFSET, \
 PLIMSOLL_PARTITION, PLIMSOLL_POSITION (the name of the job, such as 2:17), \
-PLIMSOLL_DELIVERIES, PLIMSOLL_TIME_MS, PLIMSOLL_KEY and for each header PLIMSOLL_HEADER_<name> (with _ for . and -) in its \
+PLIMSOLL_DELIVERIES, PLIMSOLL_TIME_MS, PLIMSOLL_ID, PLIMSOLL_KEY and for each header PLIMSOLL_HEADER_<name> (with _ for . and -) in its \
 environment. A key or header that has a zero byte or does not fit (128 KiB each) is left out with a warning; PLIMSOLL_OMITTED counts them.
 
 One worker takes jobs from all partitions. If there are several, PLIMSOLL_TOPIC names that of the job: orders#2.
@@ -46,8 +46,9 @@ The input has the exact bytes of the message, with no newline added. In a shell,
 If the command can't be run, the worker stops. A syntax error, or a missing program or wrong #! line at the start of a simple command, \
 is found before a message is reserved. At the shell's exit codes 126 (not executable) and 127 (not found) the message is given back first.
 
-While the command runs, its lease is extended. If the lease is lost (the connection \
-broke, or `plimsoll queue steal`), another worker may have the message: the command gets SIGTERM, and SIGKILL ten seconds later. If the \
+While the command runs, its lease is extended, also across a restart of the broker. If the lease is lost (the \
+connection broke, the broker was away for longer, or `plimsoll queue steal`), another worker may have the message: the \
+command and all that it has started get SIGTERM, and SIGKILL ten seconds later. If the worker is killed, so are they. If the \
 broker's disk is too full to record that the message is done, the worker keeps the message and tries again until there is room.
 
 A message that is given back can be reserved again after a delay, which doubles with each delivery. The exit code and the end of standard \
@@ -63,7 +64,7 @@ one the commands get SIGTERM, and nothing is tried again.
 Exit codes: 0 stopped, also if commands have failed, 1 the broker answered ERR or the output was closed, 2 usage or the command can't be \
 run, 6 cannot connect.")]
 pub(super) struct Args {
-    /// The work queue. It is created if it doesn't exist
+    /// The work queue. It is created if it doesn't exist at the start. If it is deleted later, the worker waits for it
     group: String,
     /// If the work queue doesn't exist, begin here: an offset, start, end, or a time as `seek` takes it
     #[arg(long, value_name = "FROM", value_parser = seek_to)]
@@ -120,7 +121,11 @@ fn connect(address: &str, options: &Options, shared: &Shared) -> Result<Client, 
                 }
                 thread::sleep(LOOK);
             }
-            connected => return Ok(connected?.with_causes().with_partitions()),
+            connected => {
+                let mut client = connected?.with_causes().with_partitions();
+                client.enable_job_details();
+                return Ok(client);
+            }
         }
     }
 }
@@ -131,8 +136,10 @@ struct Shared {
     stopper: Stopper,
     /// How many commands are running.
     running: AtomicU64,
-    /// Each slot holds it when it first looks for the queue. So none takes a message before a new queue is counted.
-    opening: Mutex<()>,
+    /// Whether a slot has found or created the queue. No slot takes a message before a new queue is counted.
+    has_opened: Mutex<bool>,
+    /// The queue was deleted since, and that was reported.
+    lacks_queue: AtomicBool,
     /// So that only one slot warns of partitions that lack the queue.
     scope_check: Once,
     /// So that only one slot says that the queue is paused.
@@ -181,12 +188,13 @@ pub(super) fn run(args: Args) -> i32 {
     };
     let worker = Worker::new(&args.at.connection.address, Some(&args.at.topic), &args.group)
         .concurrency(args.jobs.into())
-        .on_notice(print_gap);
+        .on_notice(print_notice);
     let shared = Shared {
         runner,
         stopper: worker.stopper(),
         running: AtomicU64::new(0),
-        opening: Mutex::new(()),
+        has_opened: Mutex::new(false),
+        lacks_queue: AtomicBool::new(false),
         scope_check: Once::new(),
         pause_notice: Once::new(),
         damage: DamageWatch::default(),
@@ -203,9 +211,9 @@ pub(super) fn run(args: Args) -> i32 {
     let result = args.at.connection.options(Options::default()).and_then(|options| {
         worker.options(options).run_with_policy(|address, options| {
             let mut client = connect(address, options, &shared)?;
-            let policy = CommandPolicy::new(&args, &shared);
-            if let Some(from) = args.from {
-                policy.create_queue(&mut client, from)?;
+            let mut policy = CommandPolicy::new(&args, &shared);
+            if args.from.is_some() {
+                policy.open_queue(&mut client)?;
             }
             Ok((client, policy))
         })
@@ -219,13 +227,15 @@ pub(super) fn run(args: Args) -> i32 {
 }
 
 /// The policy reports everything else, in the words of this command.
-fn print_gap(notice: &Notice) {
+fn print_notice(notice: &Notice) {
     let (notice, suffix) = match notice {
         Notice::InPartition { partition, notice, .. } => (&**notice, format!(" partition={partition}")),
         notice => (notice, String::new()),
     };
-    if let Notice::Gap { first, next } = notice {
-        complain("queue work", format_args!("GAP {first} {next}{suffix}"));
+    match notice {
+        Notice::Gap { first, next } => complain("queue work", format_args!("GAP {first} {next}{suffix}")),
+        Notice::Retrying(error) if !error.is(Code::DiskFull) => complain("queue work", notice),
+        _ => {}
     }
 }
 
@@ -279,34 +289,25 @@ struct CommandPolicy<'a> {
     settings: Settings,
     /// When the settings were read. `None`: not since the start or the last error, so the queue may be missing.
     settings_read: Option<Instant>,
-    has_begun: bool,
 }
 
 impl Policy for CommandPolicy<'_> {
     type Job = Task;
     type Error = Failure;
-    // Another worker may have the message after any error, so the command has to end.
-    const REPEATS_EXTENSIONS: bool = false;
+    // Another worker may have the message then.
+    const ENDS_WITH_LEASE: bool = true;
 
     fn reservation(&mut self, client: &mut Client) -> Result<Option<Reservation>, Failure> {
-        let Args { group, terms, wait, from, no_create, at, .. } = self.args;
+        let Args { group, terms, wait, at, .. } = self.args;
         let take_one = |left: u64| left.checked_sub(1);
         if self.shared.is_stopping()
             || self.shared.left.fetch_update(Ordering::AcqRel, Ordering::Acquire, take_one).is_err()
         {
             return Ok(None);
         }
-        let opening = (!std::mem::replace(&mut self.has_begun, true)).then(|| self.shared.opening.lock());
-        let is_missing = self.read_settings(client)?;
-        if is_missing {
-            if *no_create {
-                hints::tell_of_queues_elsewhere(client, "queue work", &at.topic, Some(group));
-                return Err(first_use::no_queue(client, &at.topic, group));
-            }
-            self.create_queue(client, from.unwrap_or(SeekTo::Start))?;
-            self.read_settings(client)?;
-        }
-        drop(opening);
+        self.open_queue(client)?;
+        // If the queue is gone, the reservation says so.
+        self.read_settings(client)?;
         self.shared.scope_check.call_once(|| first_use::warn_of_partial_queue(client, &at.topic, group));
         if let Some(notice) = self.shared.damage.poll(client, self.topic(), group) {
             complain("queue work", notice);
@@ -321,6 +322,7 @@ impl Policy for CommandPolicy<'_> {
         match why {
             NoJob::Idle => return Ok(self.on_idle(client)),
             NoJob::Gap => self.was_full = false,
+            NoJob::Error(Failure::Client(error)) if error.is(Code::NoGroup) => self.await_queue(client)?,
             // It can take a repair to end this, so a worker with `--wait` would never end.
             NoJob::Error(Failure::Client(error)) if error.is(Code::Corrupt) && self.has_waited_enough() => {
                 self.fail_if_set_aside(client)?;
@@ -337,6 +339,7 @@ impl Policy for CommandPolicy<'_> {
 
     fn accept(&mut self, log: &str, message: &Message<'_>) -> Task {
         self.was_full = false;
+        self.shared.lacks_queue.store(false, Ordering::Relaxed);
         self.shared.running.fetch_add(1, Ordering::AcqRel);
         Task::new(&self.args.at.topic, log, Some(&self.args.group), message)
     }
@@ -375,23 +378,32 @@ impl Policy for CommandPolicy<'_> {
         let is_final =
             matches!(status, Ok(status) if status.code().is_some_and(|it| self.args.reject_on.contains(&it)));
         // The command may have run for long. If the queue is gone, the next request says so.
-        self.read_settings(client)?;
+        if let Err(error) = self.read_settings(client)
+            && !is_temporary(&error)
+        {
+            return Err(error);
+        }
         let delay_ms = if is_delayed { ms(self.args.terms.delay(&self.settings, deliveries)) } else { 0 };
         Ok(GiveBack { delay_ms, with_reason: !self.is_broker_old, is_final })
     }
 
-    /// A confirmation waits for room on the broker's disk. If the lease ended, another worker would do the work again.
+    /// A confirmation waits for room on the broker's disk, and any request for a broker that restarts. If the lease
+    /// ended, another worker would do the work again.
     fn repeats(&mut self, error: &Error, _failures: u32) -> bool {
         let is_done = matches!(&self.run, Some(FinishedCommand { status: Ok(status), .. }) if status.success());
-        let repeats = is_done && error.is(Code::DiskFull) && !self.shared.is_hurried();
-        if repeats {
+        let awaits_room = is_done && error.is(Code::DiskFull) && !self.shared.is_hurried();
+        if awaits_room {
             self.tell_full(error);
         }
-        repeats
+        let is_away = error.is_indeterminate()
+            || matches!(error, Error::Connect { .. })
+            || [Code::Starting, Code::Stopping, Code::Halted].into_iter().any(|code| error.is(code));
+        awaits_room || (is_away && !self.shared.is_hurried())
     }
 
-    fn pause(&self, _backoff: Duration, limit: Duration) {
-        self.shared.pause(PAUSE.min(limit), Shared::is_hurried);
+    fn pause(&self, backoff: Duration, limit: Duration) {
+        let pause = if self.was_full { PAUSE } else { backoff.min(PAUSE) };
+        self.shared.pause(pause.min(limit), Shared::is_hurried);
     }
 
     fn on_settled(&mut self, client: &mut Client, settled: Settled) -> Result<(), Failure> {
@@ -417,6 +429,8 @@ impl Policy for CommandPolicy<'_> {
                     ),
                 );
             }
+            // The next reservation tells of that.
+            Some(error) if error.is(Code::NoGroup) => {}
             Some(error) => self.go_on_after(client, error)?,
             None => {}
         }
@@ -437,19 +451,39 @@ impl<'a> CommandPolicy<'a> {
             is_broker_old: false,
             settings: Settings::default(),
             settings_read: None,
-            has_begun: false,
         }
     }
 
-    /// Of several slots only one finds the queue new, so that is told once.
-    fn create_queue(&self, client: &mut Client, from: SeekTo) -> Result<(), Error> {
-        match client.create_queue(self.topic(), &self.args.group, from, &[])? {
-            true => {
-                hints::tell_of_queues_elsewhere(client, "queue work", &self.args.at.topic, Some(&self.args.group));
-                first_use::tell_of_queue(client, &self.args.at.topic, &self.args.group)
+    /// Creates the queue if it is missing, but only once. Later that would undo a deletion, and run all jobs again.
+    fn open_queue(&mut self, client: &mut Client) -> Result<(), Failure> {
+        let Args { group, from, no_create, at, .. } = self.args;
+        let mut has_opened = self.shared.has_opened.lock().expect("no slot panics");
+        if !*has_opened && (from.is_some() || self.read_settings(client)?) {
+            if *no_create {
+                hints::tell_of_queues_elsewhere(client, "queue work", &at.topic, Some(group));
+                return Err(first_use::no_queue(client, &at.topic, group));
             }
-            false => Ok(()),
+            if client.create_queue(self.topic(), group, from.unwrap_or(SeekTo::Start), &[])? {
+                hints::tell_of_queues_elsewhere(client, "queue work", &at.topic, Some(group));
+                first_use::tell_of_queue(client, &at.topic, group)?;
+            }
         }
+        *has_opened = true;
+        Ok(())
+    }
+
+    /// The queue was deleted. If the worker ended, a service manager would start it again, and it would create the queue.
+    fn await_queue(&mut self, client: &mut Client) -> Result<(), Failure> {
+        let Args { group, no_create, at, .. } = self.args;
+        if *no_create || self.has_waited_enough() {
+            return Err(first_use::no_queue(client, &at.topic, group));
+        }
+        if !self.shared.lacks_queue.swap(true, Ordering::Relaxed) {
+            let advice = "waiting until `plimsoll queue create` makes it again";
+            complain("queue work", format_args!("{group} was deleted from topic {}; {advice}", at.topic));
+        }
+        self.shared.pause(PAUSE, Shared::is_stopping);
+        Ok(())
     }
 
     fn topic(&self) -> Option<&'a str> {
@@ -462,6 +496,7 @@ impl<'a> CommandPolicy<'a> {
 
     fn on_idle(&mut self, client: &mut Client) -> ControlFlow<()> {
         self.was_full = false;
+        self.shared.lacks_queue.store(false, Ordering::Relaxed);
         if !self.has_waited_enough() {
             if let Ok(mut held_back) = self.shared.held_back.try_lock() {
                 held_back.tell_if_stuck(client);

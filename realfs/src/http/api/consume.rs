@@ -10,6 +10,7 @@ use super::openapi::Json;
 use super::position::{Position, Target, Targets};
 use super::scope::{Scope, ScopeQuery};
 use crate::http::answer::Refusal;
+use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};
 use plimsoll_core::engine::queue_settings::QUEUE_SETTINGS;
 use serde::{Deserialize, Serialize};
@@ -174,6 +175,12 @@ struct Reserve {
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = LeaseMs)]
     lease_ms: Option<LeaseMs>,
+    /// The leases outlast a restart of the broker, so this consumer can still confirm the messages
+    #[serde(default)]
+    keep_leases: bool,
+    /// Refuse a missing queue. Otherwise it is created, also after a deletion, and delivers every message again
+    #[serde(default)]
+    no_create: bool,
 }
 
 fn one() -> Max {
@@ -200,9 +207,11 @@ async fn lease(call: &Call, client: &mut AsyncClient, asked: Option<LeaseMs>) ->
 /// Reserve messages that nobody else has
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", params(ScopeQuery), request_body = Reserve)]
 pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
-    let Reserve { consumer, max, wait_ms, partitions, lease_ms } = call.body()?;
+    let Reserve { consumer, max, wait_ms, partitions, lease_ms, keep_leases, no_create } = call.body()?;
     let scope = partitions.scope(&call)?;
     let mut client = call.consumer_in(scope, &consumer).await?;
+    // The leases belong to the consumer's name, so any token will do.
+    client.introduce_worker(&WorkerTerms { name: None, token: keep_leases.then_some(0), creates_no_queue: no_create });
     let wanted = Wanted::OfQueue(call.group(), lease(&call, &mut client, lease_ms).await?);
     let answer = call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0), scope).await;
     advise(&call, scope, answer).await
@@ -385,6 +394,10 @@ struct PendingMessage {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     position: Option<Position>,
+    /// The text that was given as its id
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    id_text: Option<String>,
     deliveries: u64,
     #[schema(inline)]
     state: State,
@@ -417,7 +430,7 @@ enum State {
 pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal> {
     let scope = call.scope()?;
     let found = job_list::page::<PendingStatus>(&call).await?;
-    let pending = found.into_iter().map(|(partition, message)| {
+    let pending = found.into_iter().map(|(partition, id_text, message)| {
         let (state, consumer, left_ms) = match message.state {
             PendingState::Reserved { peer, left_ms, .. } => (State::Reserved, Some(peer), Some(left_ms)),
             PendingState::Ready { due_ms: 0 } => (State::Ready, None, None),
@@ -428,6 +441,7 @@ pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal
             offset: message.offset,
             partition: scope.show(partition),
             position: scope.show(Position::new(partition, message.offset)),
+            id_text,
             deliveries: message.deliveries.into(),
             state,
             consumer,

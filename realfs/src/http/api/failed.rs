@@ -82,6 +82,8 @@ struct Choice {
     offsets: Option<Vec<Whole>>,
     #[serde(default, deserialize_with = "present")]
     positions: Option<Vec<Position>>,
+    #[serde(default, deserialize_with = "present")]
+    id: Option<String>,
     /// As in a publish, so that the same JSON is the same key. But `null` is the text `null`.
     #[serde(default, deserialize_with = "present")]
     key: Option<Payload>,
@@ -91,6 +93,7 @@ struct Choice {
 
 schema!(Choice as "FailedChoice", {"oneOf": [
     only_field("all", json!({"const": true})),
+    only_field("id", json!({"type": "string", "minLength": 1, "description": "The id with which the job was published"})),
     {
         "type": "object",
         "description": "Those that match every field",
@@ -115,12 +118,25 @@ schema!(Choice as "FailedChoice", {"oneOf": [
 
 impl Choice {
     fn of(call: &Call) -> Result<Choice, Refusal> {
-        call.refuse_in_query(&["all", "offsets", "offset", "positions", "position", "cursor", "max", "key", "text"])?;
+        call.refuse_in_query(&[
+            "all",
+            "offsets",
+            "offset",
+            "positions",
+            "position",
+            "cursor",
+            "max",
+            "id",
+            "key",
+            "text",
+        ])?;
         let Object::<Choice>(choice) = body::parse(&call.asked.body)?;
         let is_narrowed =
             choice.positions.is_some() || choice.offsets.is_some() || choice.key.is_some() || choice.text.is_some();
         let (field, reason) = match choice.all {
-            None if !is_narrowed => ("all", "say which: positions, offsets, key, text, or \"all\": true"),
+            None if choice.id.as_ref().is_some_and(|id| !id.is_empty()) && !is_narrowed => return Ok(choice),
+            _ if choice.id.is_some() => ("id", "can't be empty, and must be the only field"),
+            None if !is_narrowed => ("all", "say which: positions, offsets, id, key, text, or \"all\": true"),
             Some(all) if is_narrowed || !all => ("all", "must be true, and the only field"),
             _ if choice.text.as_deref() == Some("") => ("text", "can't be empty"),
             _ => return Ok(choice),
@@ -186,7 +202,14 @@ pub(super) async fn discard(call: Call) -> Result<Json<Discarded>, Refusal> {
 
 /// `done` is the word for it in an error.
 async fn settle(call: &Call, settlement: Settlement, done: &str) -> Result<u64, Refusal> {
-    let choice = Choice::of(call)?;
+    let mut choice = Choice::of(call)?;
+    if let Some(id) = &choice.id {
+        let jobs = call.client().await?.failed_jobs_with_id(call.topic(), Some(call.group()), id).await?;
+        if jobs.is_empty() {
+            return Err(Refusal::new(StatusCode::NOT_FOUND, "no failed job of this work queue has that id"));
+        }
+        choice.positions = Some(jobs.into_iter().map(Position).collect());
+    }
     let (which, only) = (choice.filter(call), choice.targets()?);
     let scope = if matches!(only, Some(Targets::Offsets(_))) { Scope::OneLog } else { Scope::Topic };
     let count = call.actions().settle_failed(settlement, scope, &call.names[0], &which, only.as_ref()).await;

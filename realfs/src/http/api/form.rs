@@ -68,6 +68,10 @@ pub(super) struct JsonMessage<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     id: Option<String>,
+    /// The text that was given as its id
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    id_text: Option<String>,
     /// How often a work queue has delivered it
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -87,6 +91,7 @@ impl<'a> JsonMessage<'a> {
             nulls: message.nulls().into(),
             sent_ms: message.sent_ms(),
             id: message.id().map(|(producer, sequence)| format!("{producer}:{sequence}")),
+            id_text: message.id_text(),
             deliveries: message.deliveries(),
         }
     }

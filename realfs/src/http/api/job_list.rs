@@ -30,10 +30,16 @@ pub(super) struct JobList {
 
 /// A kind of job that the broker lists.
 pub(super) trait Listed: Sized {
+    fn offset(&self) -> u64;
+
     async fn list(client: &mut AsyncClient, log: &str, queue: &str, from: u64, max: u64) -> Result<Vec<Self>, Error>;
 }
 
 impl Listed for PendingStatus {
+    fn offset(&self) -> u64 {
+        self.offset
+    }
+
     async fn list(client: &mut AsyncClient, log: &str, queue: &str, from: u64, max: u64) -> Result<Vec<Self>, Error> {
         client.enable_run_times();
         client.pending(Some(log), queue, from, max).await
@@ -41,13 +47,25 @@ impl Listed for PendingStatus {
 }
 
 impl Listed for Waiting {
+    fn offset(&self) -> u64 {
+        self.offset
+    }
+
     async fn list(client: &mut AsyncClient, log: &str, queue: &str, from: u64, max: u64) -> Result<Vec<Self>, Error> {
         client.scheduled(Some(log), queue, from, max).await
     }
 }
 
-/// The jobs that a request asks for, each with its partition.
-pub(super) async fn page<T: Listed>(call: &Call) -> Result<Vec<(u32, T)>, Refusal> {
+/// The jobs that a request asks for, each with its partition and the text of its id.
+pub(super) async fn page<T: Listed>(call: &Call) -> Result<Vec<(u32, Option<String>, T)>, Refusal> {
+    let jobs = page_without_ids::<T>(call).await?;
+    let name = |(partition, job): &(u32, T)| Position::new(*partition, job.offset()).0;
+    let names = Vec::from_iter(jobs.iter().map(name));
+    let mut ids = call.client_in(Scope::OneLog).await?.id_texts(call.topic(), &names).await?;
+    Ok(jobs.into_iter().map(|job| (job.0, ids.remove(&name(&job)), job.1)).collect())
+}
+
+async fn page_without_ids<T: Listed>(call: &Call) -> Result<Vec<(u32, T)>, Refusal> {
     let JobList { offset, position, max } = call.query_from(&[])?;
     let (mut client, topic) = (call.client_in(Scope::OneLog).await?, &call.names[0]);
     let scope = call.scope()?;

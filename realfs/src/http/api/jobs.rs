@@ -1,7 +1,7 @@
 //! One job: what has become of it, failing it for good, and letting it run now.
 
 use super::call::Call;
-use super::fields::{Consumer, Offset, present};
+use super::fields::{Consumer, Max, Offset, present};
 use super::openapi::Json;
 use super::position::{Position, Target};
 use crate::http::answer::Refusal;
@@ -41,6 +41,10 @@ pub(super) struct JobSteps {
 #[derive(Serialize, ToSchema)]
 struct Step {
     position: Position,
+    /// The text that was given as its id
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    id_text: Option<String>,
     queue: String,
     /// scheduled, blocked, ready, running, retrying, done, cancelled, failed, skipped or unknown
     state: &'static str,
@@ -48,16 +52,20 @@ struct Step {
     paused: bool,
     /// When it was published, milliseconds since 1970. Null: it is no longer in the log
     time_ms: Option<i64>,
-    /// When it is due if it is scheduled, or when it has failed
+    /// When it is due if it is scheduled, or when it has failed or was done
     at_ms: Option<i64>,
     /// If it is blocked by its key: the job that must be finished first
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     behind: Option<Position>,
     deliveries: Option<u64>,
-    /// Who has it, if it is running
+    /// Who has it, or has done it
     consumer: Option<String>,
     running_ms: Option<u64>,
+    /// If it is among the latest that are done: how long its last delivery took
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    ran_ms: Option<u64>,
     /// It has run far longer than the other jobs of its queue
     slow: bool,
     /// The time until its next delivery, if it is retrying
@@ -78,6 +86,7 @@ impl From<JobStep> for Step {
         let position = |position: client::Position| Position::new(position.partition, position.offset);
         Step {
             position: position(step.position),
+            id_text: step.id_text,
             queue: step.queue,
             state: step.state.as_str(),
             paused: step.is_paused,
@@ -87,6 +96,7 @@ impl From<JobStep> for Step {
             deliveries: step.deliveries,
             consumer: step.worker,
             running_ms: step.running_ms,
+            ran_ms: step.ran_ms,
             slow: step.is_slow,
             due_ms: step.due_ms,
             error: step.error,
@@ -127,6 +137,66 @@ pub(super) async fn show(call: Call) -> Result<Json<JobSteps>, Refusal> {
         return Err(Refusal::new(StatusCode::NOT_FOUND, &format!("no work queue has that job{advice}")));
     }
     Ok(Json::new(&JobSteps { steps: steps.into_iter().map(Step::from).collect() }))
+}
+
+/// The positions for the field `id` of a request. `has_other_names`: it also has positions or offsets.
+pub(super) async fn with_id(call: &Call, id: &str, has_other_names: bool) -> Result<Vec<client::Position>, Refusal> {
+    if has_other_names || id.is_empty() {
+        return Err(Refusal::invalid("id", "send an id that is not empty, and no position or offset beside it"));
+    }
+    match call.client().await?.jobs_with_id(call.topic(), call.group(), id).await? {
+        jobs if jobs.is_empty() => Err(Refusal::new(StatusCode::NOT_FOUND, "this work queue has no job with that id")),
+        jobs => Ok(jobs),
+    }
+}
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct DoneList {
+    #[serde(default)]
+    #[param(default = Max::default)]
+    max: Max,
+}
+
+#[derive(Serialize, ToSchema)]
+pub(super) struct DoneJobs {
+    /// The newest first, of all partitions
+    done: Vec<DoneJob>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct DoneJob {
+    position: Position,
+    /// The text that was given as its id
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    id_text: Option<String>,
+    /// When it was confirmed, milliseconds since 1970
+    at_ms: i64,
+    deliveries: u64,
+    /// How long its last delivery took. Null: a restart came between
+    ran_ms: Option<u64>,
+    /// Who had its lease
+    consumer: Option<String>,
+}
+
+/// List the latest jobs that were confirmed. The broker forgets them at a restart
+#[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}/done", operation_id = "listDone", params(DoneList))]
+pub(super) async fn done(call: Call) -> Result<Json<DoneJobs>, Refusal> {
+    let DoneList { max } = call.query()?;
+    let mut client = call.client().await?;
+    let jobs = client.done(call.topic(), call.group(), max.0).await?;
+    let mut ids = client.id_texts(call.topic(), &Vec::from_iter(jobs.iter().map(|job| job.position))).await?;
+    let shown = |job: client::DoneJob| DoneJob {
+        position: Position(job.position),
+        id_text: ids.remove(&job.position),
+        at_ms: job.at_ms,
+        deliveries: job.deliveries,
+        ran_ms: job.ran_ms,
+        consumer: job.worker,
+    };
+    Ok(Json::new(&DoneJobs { done: jobs.into_iter().map(shown).collect() }))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -177,6 +247,10 @@ struct Promote {
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Offset)]
     offset: Option<u64>,
+    /// Instead of the position: the id with which the job was published
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = String, min_length = 1)]
+    id: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -188,16 +262,24 @@ pub(super) struct Promoted {
 /// Let a message run now that is scheduled, or waits for a retry
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/promote", request_body = Promote)]
 pub(super) async fn promote(call: Call) -> Result<Json<Promoted>, Refusal> {
-    let Object(Promote { position, offset }) = call.body()?;
-    let target = Target::new(offset, position, "")?;
-    let mut client = call.client().await?;
-    let has_waited = match target {
-        Target::Offset(offset) => client.promote(call.topic(), call.group(), offset).await?,
-        Target::Position(job) => client.promote_job(call.topic(), call.group(), job).await?,
+    let Object(Promote { position, offset, id }) = call.body()?;
+    let targets = match id {
+        Some(id) => {
+            let jobs = with_id(&call, &id, position.is_some() || offset.is_some()).await?;
+            jobs.into_iter().map(Target::Position).collect()
+        }
+        None => vec![Target::new(offset, position, "")?],
     };
-    if !has_waited {
-        let sentence = "nothing was changed: the job does not wait for a time; GET the topic's job tells its state";
-        return Err(Refusal::new(StatusCode::CONFLICT, sentence));
+    let (mut client, mut first) = (call.client().await?, None);
+    // The id of a batch stands for all its jobs.
+    for target in targets {
+        let has_waited = match target {
+            Target::Offset(offset) => client.promote(call.topic(), call.group(), offset).await?,
+            Target::Position(job) => client.promote_job(call.topic(), call.group(), job).await?,
+        };
+        first = first.or(has_waited.then_some(target.offset()));
     }
-    Ok(Json::new(&Promoted { promoted: target.offset() }))
+    let sentence = "nothing was changed: the job does not wait for a time; GET the topic's job tells its state";
+    let promoted = first.ok_or_else(|| Refusal::new(StatusCode::CONFLICT, sentence))?;
+    Ok(Json::new(&Promoted { promoted }))
 }

@@ -87,6 +87,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(scheduled::list))
         .routes(routes!(scheduled::cancel))
         .routes(routes!(jobs::show))
+        .routes(routes!(jobs::done))
         .routes(routes!(jobs::reject))
         .routes(routes!(jobs::promote))
         .routes(routes!(failed::list))
@@ -114,7 +115,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         cursor::Cursor, follow::Next, position::Position, read::Found, groups::AlteredGroup, groups::Groups,
         queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
         scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
-        jobs::JobSteps, jobs::Promoted, jobs::Rejected,
+        jobs::DoneJobs, jobs::JobSteps, jobs::Promoted, jobs::Rejected,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
         kafka_transactions::AbortedKafkaTransaction, kafka_transactions::KafkaTransactions,
     ))

@@ -3,6 +3,7 @@
 use super::call::Call;
 use super::fields::{Offset, present};
 use super::job_list::{self, JobList};
+use super::jobs;
 use super::openapi::Json;
 use super::position::{Position, Targets};
 use super::scope::{Scope, ScopeQuery};
@@ -29,6 +30,10 @@ struct ScheduledMessage {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     position: Option<Position>,
+    /// The text that was given as its id
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    id_text: Option<String>,
     /// When it is due, milliseconds since 1970
     at_ms: i64,
 }
@@ -43,9 +48,15 @@ struct ScheduledMessage {
 pub(super) async fn list(call: Call) -> Result<Json<ScheduledMessages>, Refusal> {
     let scope = call.scope()?;
     let found = job_list::page::<Waiting>(&call).await?;
-    let scheduled = found.into_iter().filter_map(|(partition, job)| {
+    let scheduled = found.into_iter().filter_map(|(partition, id_text, job)| {
         let position = scope.show(Position::new(partition, job.offset));
-        Some(ScheduledMessage { offset: job.offset, partition: scope.show(partition), position, at_ms: job.at_ms? })
+        Some(ScheduledMessage {
+            offset: job.offset,
+            partition: scope.show(partition),
+            position,
+            id_text,
+            at_ms: job.at_ms?,
+        })
     });
     Ok(Json::new(&ScheduledMessages { scheduled: scheduled.collect() }))
 }
@@ -61,6 +72,10 @@ struct Cancel {
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Vec<Offset>, min_items = 1)]
     offsets: Option<Vec<u64>>,
+    /// Instead of the positions: the id with which the job was published
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = String, min_length = 1)]
+    id: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -72,8 +87,11 @@ pub(super) struct Cancelled {
 /// Take messages that no consumer has out of this work queue
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/cancel", request_body = Cancel)]
 pub(super) async fn cancel(call: Call) -> Result<Json<Cancelled>, Refusal> {
-    let Object(Cancel { positions, offsets }) = call.body()?;
-    let jobs = Targets::new(offsets, positions.as_deref(), "")?;
+    let Object(Cancel { positions, offsets, id }) = call.body()?;
+    let jobs = match id {
+        Some(id) => Targets::Positions(jobs::with_id(&call, &id, positions.is_some() || offsets.is_some()).await?),
+        None => Targets::new(offsets, positions.as_deref(), "")?,
+    };
     let cancelled = call.actions().cancel(Scope::Topic, &call.names[0], call.group(), &jobs).await?;
     if cancelled == 0 {
         let sentence = "nothing was cancelled: a consumer has these messages, or they are done; the list of pending messages tells which";

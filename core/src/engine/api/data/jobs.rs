@@ -1,6 +1,7 @@
 //! What has become of jobs, and how long they run.
 
-use super::status::{PendingState, PendingStatus, QueueStatus};
+use super::status::{ConsumerStatus, PendingState, PendingStatus, QueueStatus};
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -14,6 +15,48 @@ pub(crate) struct QueueReport {
     pub(crate) longest_ms: u64,
     /// The jobs that have run far longer than the others.
     pub(crate) slow: u64,
+    pub(crate) details: JobCounts,
+}
+
+/// What `ENABLE job-details` adds to a [`QueueReport`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct JobCounts {
+    /// Confirmed since the start.
+    pub(crate) done: u64,
+    /// Jobs that have failed many times, and are still retried.
+    pub(crate) failing: u64,
+    /// Runs that go on without a lease.
+    pub(crate) hung: u64,
+    /// Workers whose slots are all held by such runs.
+    pub(crate) stuck_workers: u64,
+}
+
+/// One line of `CONSUMERS`. [`ConsumerStatus`] is closed, because it was released.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct ConsumerReport {
+    pub(crate) status: ConsumerStatus,
+    /// How many jobs it runs without a lease.
+    pub(crate) hung: u64,
+    /// Such jobs hold every slot of its worker.
+    pub(crate) is_stuck: bool,
+}
+
+impl From<ConsumerStatus> for ConsumerReport {
+    fn from(status: ConsumerStatus) -> ConsumerReport {
+        ConsumerReport { status, hung: 0, is_stuck: false }
+    }
+}
+
+/// A job that was confirmed lately.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct DoneJob {
+    pub(crate) offset: u64,
+    pub(crate) at_ms: i64,
+    pub(crate) deliveries: u32,
+    /// From its last delivery on. `None`: a restart came between, or nobody had its lease.
+    pub(crate) ran_ms: Option<u32>,
+    /// Who had its lease. Empty: nobody.
+    pub(crate) worker: Rc<str>,
 }
 
 /// One line of `PENDING`. [`PendingStatus`] is closed, because it was released.
@@ -56,6 +99,8 @@ pub(crate) enum JobStage {
     },
     Ready,
     Pending(PendingJob),
+    /// It was confirmed lately.
+    Done(DoneJob),
     /// It is not delivered any more.
     Finished {
         /// The retry of a failed job counts as its cancellation. `None`: the queue has forgotten that, or was moved
@@ -72,6 +117,8 @@ pub(crate) struct DeadLetterIds {
     pub(crate) producer: u64,
     /// All below this number were stored.
     pub(crate) stored: u32,
+    /// When the queue was created.
+    pub(crate) since_ms: i64,
 }
 
 /// One message of a job in one queue. A job that was retried has several.
@@ -84,17 +131,23 @@ pub(crate) struct JobStep {
     pub(crate) is_paused: bool,
     /// When it was published. `None`: it is no longer in the log.
     pub(crate) time_ms: Option<i64>,
+    pub(crate) id_text: Option<Vec<u8>>,
     pub(crate) state: JobState,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum JobState {
     Skipped,
-    Scheduled { at_ms: i64 },
-    Blocked { behind: Option<u64> },
+    Scheduled {
+        at_ms: i64,
+    },
+    Blocked {
+        behind: Option<u64>,
+    },
     Ready,
     Pending(PendingJob),
-    Done,
+    /// `None`: the queue has forgotten the details.
+    Done(Option<DoneJob>),
     Cancelled,
     Failed(JobFailure),
     Unknown,
@@ -139,7 +192,7 @@ impl JobState {
                 PendingState::Ready { .. } => "retrying",
                 PendingState::Dying => "failed",
             },
-            JobState::Done => "done",
+            JobState::Done(_) => "done",
             JobState::Cancelled => "cancelled",
             JobState::Failed(_) => "failed",
             JobState::Unknown => "unknown",

@@ -105,6 +105,7 @@ pub(crate) struct QueueContents {
     pub(crate) name: String,
     /// The producer id of its dead letters.
     pub(crate) letters_producer: u64,
+    pub(crate) created_ms: i64,
     /// The messages that are due, and that no consumer has got yet.
     pub(crate) undelivered: u64,
 }

@@ -212,7 +212,13 @@ impl Request {
         match self {
             Request::Log { command, .. } => matches!(command, LogCommand::Groups | LogCommand::Queues),
             Request::Queue { command, .. } => {
-                matches!(command, QueueCommand::Pending { .. } | QueueCommand::Consumers | QueueCommand::Waiting { .. })
+                matches!(
+                    command,
+                    QueueCommand::Pending { .. }
+                        | QueueCommand::Consumers
+                        | QueueCommand::Waiting { .. }
+                        | QueueCommand::ListDone { .. }
+                )
             }
             _ => false,
         }

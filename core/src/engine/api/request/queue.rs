@@ -99,7 +99,16 @@ commands! {
             Reply::Pending(jobs) => jobs.into_iter().map(|job| job.status).collect()
         };
 
-    Consumers verb "CONSUMERS", needs Observe, returns Vec<ConsumerStatus> { Reply::Consumers(all) => all };
+    Consumers verb "CONSUMERS", needs Observe, returns Vec<ConsumerStatus> {
+        Reply::Consumers(all) => all.into_iter().map(|consumer| consumer.status).collect()
+    };
+
+    /// The caller's worker runs this job without a lease, so it must not get it for `for_ms`. `fills_worker`: such jobs
+    /// hold all its slots.
+    Busy { offset: u64, for_ms: u64, fills_worker: bool } verb "BUSY", needs Consume;
+
+    /// Lists the latest jobs that were confirmed, the newest first.
+    ListDone { max: u64 } verb "DONE", needs Observe;
 }
 
 commands! {
@@ -117,6 +126,9 @@ commands! {
 
     /// The offsets of the publish with this id. None, if it is not in the dedup window.
     FindId { id: (u64, u32) } verb "JOB", needs Consume, returns Range<u64> { Reply::Offsets(offsets) => offsets };
+
+    /// The offsets whose messages can have the text of their id.
+    FindIdTexts verb "IDS", needs Consume, returns Range<u64> { Reply::Offsets(offsets) => offsets };
 
     /// Publishes a dead letter again in the log from which it came.
     Republish { publish: Publish } verb "PUB", needs Right::Publish;

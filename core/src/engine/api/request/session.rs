@@ -27,6 +27,16 @@ commands! {
     /// Sets the name under which the connection consumes from now on.
     Consumer { name: String } verb "CONSUMER", needs None;
 
+    /// Says how the connection works on jobs from now on.
+    Worker {
+        /// For lists, in place of its address.
+        name: Option<String>,
+        /// Its leases outlast a restart, for a connection of the same user with this token.
+        token: Option<u64>,
+        /// Whether its RESERVE creates a missing queue.
+        creates_queues: bool,
+    } verb "WORKER", needs None;
+
     Reset verb "RESET", needs None;
 
     Ping verb "PING", needs None;

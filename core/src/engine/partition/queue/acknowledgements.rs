@@ -79,9 +79,9 @@ impl Queue {
             let delay_ms = self.release_delay_ms(cx, topic, self.share.deliveries(offset));
             self.give_back_for(cx, topic, offset, delay_ms);
         }
-        let until = cx.now().after_ms(self.lease_ms(cx, None));
+        let lease_ms = self.lease_ms(cx, None);
         for offset in renewed {
-            self.share.extend(offset, cx.now(), until);
+            self.share.extend(offset, cx.now(), lease_ms);
         }
         self.journal.flush(cx, &self.share);
         self.changed(cx, topic);

@@ -25,6 +25,8 @@ const KEY_BYTES: u64 = 128;
 pub(super) struct Backlog {
     index: BacklogIndex,
     ready: BTreeSet<(i64, Offset)>,
+    /// How many of those were scheduled.
+    ready_by_time: u64,
     keys: BTreeMap<u64, KeyQueue>,
     taken: u64,
     /// Keys whose first message is confirmed as soon as the journal is forced up to and including this offset.
@@ -74,6 +76,11 @@ impl Backlog {
 
     pub(super) fn ready(&self) -> u64 {
         self.ready.len() as u64
+    }
+
+    /// How many of the ready messages were scheduled. They come before the others.
+    pub(super) fn ready_by_time(&self) -> u64 {
+        self.ready_by_time
     }
 
     pub(super) fn blocked(&self) -> u64 {
@@ -132,6 +139,7 @@ impl Backlog {
     /// Takes the next message that is ready, and tells whether it was promoted.
     pub(super) fn take(&mut self) -> Option<(Offset, bool)> {
         let (rank, offset) = self.ready.pop_first()?;
+        self.ready_by_time -= u64::from(rank < i64::MAX);
         let before = self.index.len();
         self.index.take(offset.0);
         self.taken += u64::from(self.index.len() == before);
@@ -146,7 +154,7 @@ impl Backlog {
     pub(super) fn finish(&mut self, offset: Offset, record: Option<Offset>) {
         let Some(entry) = self.index.remove(offset.0) else { return };
         self.taken -= u64::from(entry.is_taken());
-        self.ready.remove(&rank(&entry));
+        self.ready_by_time -= u64::from(self.ready.remove(&rank(&entry)) && entry.due_ms < 0);
         match record {
             _ if entry.key == 0 => {}
             Some(record) => self.confirming.push_back((record, entry)),
@@ -177,7 +185,11 @@ impl Backlog {
         if entry.key != 0 {
             self.keys.insert(entry.key, KeyQueue { first: Offset(entry.offset), behind: VecDeque::new() });
         }
-        self.ready.insert(rank(&entry));
+        self.make_ready(&entry);
+    }
+
+    fn make_ready(&mut self, entry: &Entry) {
+        self.ready_by_time += u64::from(self.ready.insert(rank(entry)) && entry.due_ms < 0);
     }
 
     fn pass_on(&mut self, done: &Entry) {
@@ -190,7 +202,7 @@ impl Backlog {
             line.behind.shrink_to_fit();
         }
         line.first = Offset(next.offset);
-        self.ready.insert(rank(&next));
+        self.make_ready(&next);
     }
 
     fn count_memory(&mut self) {

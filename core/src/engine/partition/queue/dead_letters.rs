@@ -175,7 +175,7 @@ fn letter(
     stored: StoredMessage,
 ) -> Publish {
     let (_, dying) = share.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
-    let StoredMessage { timestamp_ms, mut attributes, mut nulls, value } = stored;
+    let StoredMessage { timestamp_ms, mut attributes, mut nulls, id_text, value } = stored;
     attributes.forget_fate(&mut nulls);
     let headers: [(&str, String); 6] = [
         ("topic", names::unescape(topic).into()),
@@ -191,6 +191,6 @@ fn letter(
         .headers
         .extend(headers.map(|(name, value)| (format!("{}{name}", job::DEAD).into_bytes(), value.into_bytes())));
     let id = Some((producer(journal), dying.sequence));
-    let content = Content::message(attributes, &nulls, Body::One(value), id);
+    let content = Content::with_id_text(attributes, &nulls, Body::One(value), id, id_text.as_deref());
     Publish { topic: Some(layout::dead_letters(topic).into()), level: Level::Durable, id, content }
 }

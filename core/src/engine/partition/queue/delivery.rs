@@ -11,6 +11,7 @@ use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::journal::{self, OffsetRun};
+use crate::engine::format::kept_lease::KeptLease;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::io::Io;
 use crate::engine::log::LogHandle;
@@ -105,6 +106,11 @@ impl Queue {
         reserved: u64,
     ) -> HandlerResult {
         let (now, waits_for) = (cx.now(), [WakeCondition::Message(self.key())]);
+        let worker = op.caller.usage().worker;
+        // Lists show a worker before its first job, and it is not woken for a job that it still runs.
+        if worker.is_some() && (op.caller.usage().token.is_some() || !self.share.still_running.is_empty()) {
+            self.note_caller(&op.caller);
+        }
         if topic.is_paused(&self.name) || self.unforced_reset.is_some() {
             return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
         }
@@ -117,7 +123,7 @@ impl Queue {
         if request.shares_reply && self.delivers_alone(cx, topic, None) {
             return Ok(Outcome::Done(Reply::no_messages()));
         }
-        let is_lone = self.is_lone_job_due(cx, topic, request.share_bytes_max.is_some());
+        let is_lone = self.is_lone_job_due(cx, topic, worker, request.share_bytes_max.is_some());
         if is_lone || self.has_lone_jobs() {
             self.lone_jobs.retain(|offset| self.share.is_taken(*offset));
             let is_of_redis = op.is_for_streams && request.share_bytes_max.is_none();
@@ -129,7 +135,7 @@ impl Queue {
         }
         self.skip_removed(cx, topic, op.id);
         self.look_ahead(cx, topic);
-        let (bounds, limit) = (self.bounds(cx, topic), self.unseen_limit(cx, topic));
+        let (bounds, limit) = (self.bounds(cx, topic, worker), self.unseen_limit(cx, topic));
         let reader = Reader { consumer: &consumer, by: op.id };
         let mut taken = self.take(topic, max, limit, bounds, reader, now);
         if taken.is_empty() && self.share.backlog.ready() > 0 {
@@ -156,7 +162,7 @@ impl Queue {
             && let Some(result) = topic.await_known_end(cx, self.share.next())
         {
             result
-        } else if (has_none && !self.share.has_due(now)) || self.share.room_for_new(bounds) > 0 {
+        } else if (has_none && !self.share.has_due(worker, now)) || self.share.room_for_new(bounds) > 0 {
             Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
         } else {
             Err(self.at_limit(cx, bounds))
@@ -195,7 +201,7 @@ impl Queue {
         reader: Reader<'_>,
         now: Instant,
     ) -> Vec<TakenMessage> {
-        let max = self.share.throttle(max, bounds.deliveries_max, now);
+        let max = self.share.throttle(max, bounds, now);
         if self.share.backlog.ready() > 0 {
             let offsets = self.share.take_from_backlog(max, bounds, now);
             if !offsets.is_empty() {
@@ -237,7 +243,10 @@ impl Queue {
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(wait);
         }
-        if !claiming.claim.own {
+        if claiming.claim.own {
+            let absent = op.caller.holder().map(|holder| self.share.jobs_of(&Consumer::Absent(holder)));
+            self.take_up(&op.caller, &absent.unwrap_or_default());
+        } else {
             claiming.claim.max = claiming.claim.max.min(self.reservations_left(cx, op, reserved)?);
         }
         Ok(self.claim_next(cx, topic, op, claiming).unwrap_or_else(|| Outcome::Done(Reply::no_messages())))
@@ -286,11 +295,10 @@ impl Queue {
         mut taken: Vec<TakenMessage>,
         purpose: ReadPurpose,
     ) -> Outcome {
-        op.caller.usage().queues.insert(self.key());
+        self.note_caller(&op.caller);
         if op.is_for_streams && taken.iter().any(|taken| taken.offset >= topic.log.start()) {
             self.note_member(cx, op);
         }
-        self.callers.insert(op.id.connection, op.caller.clone());
         let mut reply_bytes = cx.reply_bytes_max();
         if let ReadPurpose::Reserve { request: ReserveRequest { share_bytes_max: Some(bytes), .. }, .. } = purpose {
             taken.sort_unstable_by_key(|taken| taken.offset);
@@ -387,7 +395,8 @@ impl Queue {
         taken: &[TakenMessage],
         mut read: ReadMessages,
     ) -> bool {
-        let delivery = Delivery { at: cx.now(), size: read.offsets.len() as u32 };
+        let kept = Queue::kept_lease(&op.caller, request.lease_ms);
+        let delivery = Delivery { kept, ..Delivery::new(cx.now(), read.offsets.len() as u32) };
         read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, request.lease_ms));
         // The log says which offsets are gone. Some of them were confirmed, or another consumer still has them. Each of
         // the others is lost for this queue, and belongs to exactly one gap.
@@ -408,7 +417,7 @@ impl Queue {
         messages.append(read.messages);
         let has_reply = !messages.is_empty();
         if has_reply {
-            self.answer(cx, topic, op, &read.offsets, messages, request.meta);
+            self.answer(cx, topic, op, (&read.offsets, kept), messages, request.meta);
         }
         has_reply
     }
@@ -427,8 +436,9 @@ impl Queue {
         // has run out meanwhile, nothing is delivered, and the client can ask again.
         let is_whole =
             !read.offsets.is_empty() && read.offsets.iter().all(|offset| self.share.is_read_by(*offset, op.id));
+        let kept = Queue::kept_lease(&op.caller, now.ms_until(claiming.until));
         if is_whole {
-            let delivery = Delivery { at: now, size: read.offsets.len() as u32 };
+            let delivery = Delivery { kept, ..Delivery::new(now, read.offsets.len() as u32) };
             read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, 0));
         }
         // What did not fit into the reply, is damaged, or is gone from the log goes back to whoever had it.
@@ -436,7 +446,7 @@ impl Queue {
         if is_whole {
             // The next RESERVE reports what is gone from the log.
             read.messages.narrow_gaps(|_| Vec::new());
-            return self.answer(cx, topic, op, &read.offsets, read.messages, claiming.meta);
+            return self.answer(cx, topic, op, (&read.offsets, kept), read.messages, claiming.meta);
         }
         let mut goes_on = now < claiming.until;
         if read.offsets.is_empty() {
@@ -478,7 +488,7 @@ impl Queue {
         cx: &mut Context,
         topic: &mut PartitionState,
         op: &Operation,
-        offsets: &[Offset],
+        (offsets, kept): (&[Offset], Option<KeptLease>),
         messages: Messages,
         meta: bool,
     ) {
@@ -487,7 +497,11 @@ impl Queue {
         if offsets.is_empty() {
             return cx.outbox.answer(op.id, reply);
         }
-        self.journal.push(journal::encode_reserve(&journal::runs(offsets.iter().map(|offset| offset.0))), Some(op.id));
+        let mut runs = journal::runs(offsets.iter().map(|offset| offset.0));
+        if let Some(kept) = kept {
+            runs.push(kept.as_run());
+        }
+        self.journal.push(journal::encode_reserve(&runs), Some(op.id));
         cx.outbox.push(op.id, Output::Held(reply));
     }
 }

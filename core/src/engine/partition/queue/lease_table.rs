@@ -2,8 +2,8 @@
 //!
 //! A message is delivered to one consumer at a time. It belongs to this consumer until the consumer confirms it or gives it
 //! back, or the lease expires. If the consumer is a connection without a name, the lease also ends with the connection. Messages that were given back are delivered again
-//! before new ones, in the order in which they become due. Leases are kept only in memory, and use the monotonic clock.
-//! What survives a restart is in the [`journal`](crate::engine::format::journal).
+//! before new ones, in the order in which they become due. Leases use the monotonic clock.
+//! What survives a restart is in the [`journal`](crate::engine::format::journal), and includes a [`KeptLease`].
 //!
 //! | a message | is |
 //! |---|---|
@@ -17,6 +17,7 @@
 use super::backlog::Backlog;
 use super::overdue::Overdue;
 use super::run_times::RunTimes;
+use super::still_running::StillRunning;
 use crate::engine::api::{
     Claim, ConsumerStatus, OperationId, PendingJob, PendingState, PendingStatus, QueueStatus, RunTime,
 };
@@ -26,6 +27,7 @@ use crate::engine::event::Now;
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::cancellations::Cancellations;
 use crate::engine::format::journal::{self, JournalState, OffsetRun, PendingDeadLetter, PendingMessage, Reason};
+use crate::engine::format::kept_lease::{Holder, KeptLease};
 use crate::engine::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
 use crate::engine::operation::Consumer;
 use crate::engine::units::{Instant, Offset};
@@ -62,6 +64,34 @@ pub(super) struct Delivery {
     pub(super) at: Instant,
     /// How many messages it had.
     pub(super) size: u32,
+    /// Set if its lease outlasts a restart.
+    pub(super) kept: Option<KeptLease>,
+    /// It was made before the broker has started. `at` is the time of that start.
+    pub(super) spans_restart: bool,
+}
+
+impl Delivery {
+    #[inline]
+    pub(super) fn new(at: Instant, size: u32) -> Delivery {
+        Delivery { at, size, kept: None, spans_restart: false }
+    }
+}
+
+/// A lease has ended that the journal still has.
+#[derive(Debug)]
+pub(super) struct EndedLease {
+    pub(super) offset: Offset,
+    pub(super) consumer: Consumer,
+    /// The consumer has not given the message back by itself.
+    pub(super) may_still_run: bool,
+    pub(super) has_timed_out: bool,
+}
+
+/// What is known of a message that was just finished.
+pub(super) struct LastRun {
+    pub(super) deliveries: u32,
+    pub(super) consumer: Option<Consumer>,
+    pub(super) began: Option<Instant>,
 }
 
 /// What a CLAIM adds to [`LeaseState::Reading`]. Its lease begins at once, because the message was delivered before:
@@ -136,6 +166,8 @@ const BATCH_FACTOR: u64 = 4;
 /// Whatever the limit is, a message that its consumers don't answer for comes alone from this delivery on. Otherwise a
 /// batch that takes longer than its lease would never finish.
 const ALONE_IF_UNANSWERED: u64 = 5;
+/// A message that has failed in so many deliveries is reported.
+const FAILING_DELIVERIES: u32 = 10;
 
 impl Pending {
     /// One that is not at any consumer, and has never been.
@@ -143,6 +175,19 @@ impl Pending {
     fn new(since: Instant, state: LeaseState) -> Pending {
         let (deliveries, reason) = (0, Reason::Restarted);
         Pending { deliveries, reason, since, batch_limit: None, has_timed_out: false, is_promoted: false, state }
+    }
+
+    /// As [`PendingMessage::due_ms`].
+    fn stored_due_ms(&self, now: Now) -> i64 {
+        match self.state {
+            LeaseState::Dying(_) => 0,
+            _ if self.is_promoted && self.deliveries == 0 => Entry::PROMOTED_AT_MS,
+            LeaseState::Ready { due } if due.0 > now.monotonic_ns => {
+                now.wall_ms.saturating_add_unsigned(Instant(now.monotonic_ns).ms_until(due))
+            }
+            LeaseState::Leased { delivery: Delivery { kept: Some(kept), .. }, .. } => kept.as_due_ms(),
+            LeaseState::Ready { .. } | LeaseState::Reading { .. } | LeaseState::Leased { .. } => 0,
+        }
     }
 
     /// A last delivery that a restart has ended is repeated. But a limit of 1 means that no message may run twice.
@@ -191,6 +236,8 @@ pub(super) struct QueueLimits {
     pub(super) pending_max: u64,
     /// How often a message is delivered before it becomes a dead letter.
     pub(super) deliveries_max: Option<u64>,
+    /// The worker that asks. It gets no message that it [still runs](super::still_running).
+    pub(super) worker: Option<u64>,
 }
 
 /// How long a message waits after a failed delivery.
@@ -227,6 +274,10 @@ pub(super) struct LeaseTable {
     /// No message from this offset on has become a dead letter.
     failed_below: Offset,
     pub(super) overdue: Overdue,
+    pub(super) still_running: StillRunning,
+    ended_leases: Vec<EndedLease>,
+    /// The pending messages that have failed [`FAILING_DELIVERIES`] times.
+    failing: BTreeSet<Offset>,
     errors: Errors,
     error_bytes: u64,
     cancellations: Cancellations,
@@ -243,9 +294,9 @@ fn error_bytes(error: &str) -> u64 {
 }
 
 impl LeaseTable {
-    /// Creates the state from the journal. There are no leases, because the connections that had them are gone. No message
-    /// waits for longer than `delay_ms_max`.
-    pub(super) fn recovered(state: QueueState, now: Now, delay_ms_max: u64) -> LeaseTable {
+    /// Creates the state from the journal. The leases that it has kept begin anew, because nobody could extend them
+    /// meanwhile. No lease is longer than `lease_ms_max`, and no message waits for longer than `delay_ms_max`.
+    pub(super) fn recovered(state: QueueState, now: Now, lease_ms_max: u64, delay_ms_max: u64) -> LeaseTable {
         let QueueState { replayed, backlog, errors, cancellations, .. } = state;
         let mut share =
             LeaseTable { next: Offset(replayed.next), sequence: replayed.sequence, ..LeaseTable::default() };
@@ -262,7 +313,18 @@ impl LeaseTable {
             let left_ms = u64::try_from(kept.due_ms.saturating_sub(now.wall_ms)).unwrap_or(0);
             let left_ms = left_ms.min(kept.delay_ms).min(delay_ms_max);
             let due = if left_ms == 0 { Instant::ZERO } else { since.after_ms(left_ms) };
-            let state = kept.dying.map_or(LeaseState::Ready { due }, LeaseState::Dying);
+            let state = match (kept.dying, KeptLease::from_due_ms(kept.due_ms)) {
+                (Some(dying), _) => LeaseState::Dying(dying),
+                (None, Some(lease)) => LeaseState::Leased {
+                    consumer: Consumer::Absent(lease.holder()),
+                    until: since.after_ms(lease.lease_ms().min(lease_ms_max)),
+                    delivery: Delivery { kept: Some(lease), spans_restart: true, ..Delivery::new(since, 1) },
+                },
+                (None, None) => LeaseState::Ready { due },
+            };
+            if kept.deliveries >= FAILING_DELIVERIES && kept.dying.is_none() {
+                share.failing.insert(Offset(*offset));
+            }
             let (deliveries, is_promoted) = (kept.deliveries, kept.due_ms == Entry::PROMOTED_AT_MS);
             share.insert(Offset(*offset), Pending { deliveries, is_promoted, ..Pending::new(since, state) });
         }
@@ -273,6 +335,7 @@ impl LeaseTable {
     pub(super) fn join(&mut self, account: &Account) {
         self.memory.join(account);
         self.backlog.join(account);
+        self.still_running.join(account);
         self.cancellations_memory.join(account);
     }
 
@@ -280,16 +343,8 @@ impl LeaseTable {
     pub(super) fn checkpoint(&self, now: Now) -> JournalState {
         debug_assert!(self.are_indexes_exact(), "each pending message is in the index of its state alone");
         let kept = |pending: &Pending| {
-            let mut kept = PendingMessage { deliveries: pending.deliveries, ..PendingMessage::default() };
-            match pending.state {
-                LeaseState::Dying(dying) => kept.dying = Some(dying),
-                _ if pending.is_promoted && pending.deliveries == 0 => kept.due_ms = Entry::PROMOTED_AT_MS,
-                LeaseState::Ready { due } if due.0 > now.monotonic_ns => {
-                    kept.due_ms = now.wall_ms.saturating_add_unsigned(Instant(now.monotonic_ns).ms_until(due));
-                }
-                LeaseState::Ready { .. } | LeaseState::Reading { .. } | LeaseState::Leased { .. } => {}
-            }
-            kept
+            let dying = if let LeaseState::Dying(dying) = pending.state { Some(dying) } else { None };
+            PendingMessage { deliveries: pending.deliveries, due_ms: pending.stored_due_ms(now), delay_ms: 0, dying }
         };
         let pending = self.pending.iter().map(|(offset, pending)| (offset.0, kept(pending))).collect();
         JournalState { next: self.next.0, pending, sequence: self.sequence }
@@ -322,9 +377,17 @@ impl LeaseTable {
         self.next_again(bounds, now).is_some() || (has_new && self.room_for_new(bounds) > 0)
     }
 
-    /// Whether a message that was given back is due.
-    pub(super) fn has_due(&self, now: Instant) -> bool {
-        self.ready.first().is_some_and(|(due, _)| *due <= now)
+    /// Whether a message that was given back is due for this worker.
+    #[inline]
+    pub(super) fn has_due(&self, worker: Option<u64>, now: Instant) -> bool {
+        !self.ready.is_empty() && self.due(worker, now).next().is_some()
+    }
+
+    /// Those messages, in the order in which they are delivered.
+    #[inline]
+    fn due(&self, worker: Option<u64>, now: Instant) -> impl Iterator<Item = Offset> {
+        let due = self.ready.iter().take_while(move |(due, _)| *due <= now).map(|(_, offset)| *offset);
+        due.filter(move |offset| self.still_running.get(worker, *offset).is_none())
     }
 
     /// How many messages consumers have, with those that are dying.
@@ -339,8 +402,10 @@ impl LeaseTable {
 
     /// The message that is delivered again next. Dead letters that wait for their topic don't hold it back.
     fn next_again(&self, bounds: QueueLimits, now: Instant) -> Option<Offset> {
-        let has_room = self.held() - (self.dying.len() as u64) < bounds.held_max;
-        self.ready.first().filter(|(due, _)| *due <= now && has_room).map(|(_, offset)| *offset)
+        if self.ready.is_empty() || self.held() - (self.dying.len() as u64) >= bounds.held_max {
+            return None;
+        }
+        self.due(bounds.worker, now).next()
     }
 
     // ---- the sizes of batches; see `throttle.rs` ----
@@ -348,15 +413,21 @@ impl LeaseTable {
     /// The messages that a RESERVE would deliver again, in that order. If the limit was lowered, some of those that
     /// are due become dead letters instead.
     #[inline]
-    fn redeliveries(&self, deliveries_max: Option<u64>, now: Instant) -> impl Iterator<Item = &Pending> {
-        let due = self.ready.iter().take_while(move |(due, _)| *due <= now).map(|(_, offset)| &self.pending[offset]);
+    fn redeliveries(
+        &self,
+        deliveries_max: Option<u64>,
+        worker: Option<u64>,
+        now: Instant,
+    ) -> impl Iterator<Item = &Pending> {
+        let due = self.due(worker, now).map(|offset| &self.pending[&offset]);
         due.filter(move |pending| !pending.is_exhausted(deliveries_max))
     }
 
     /// Lowers the `max` of a RESERVE to what the messages allow that it would deliver again.
     #[inline]
-    pub(super) fn throttle(&self, mut max: u64, deliveries_max: Option<u64>, now: Instant) -> u64 {
-        for (count, pending) in (0..).zip(self.redeliveries(deliveries_max, now)) {
+    pub(super) fn throttle(&self, mut max: u64, bounds: QueueLimits, now: Instant) -> u64 {
+        let QueueLimits { deliveries_max, worker, .. } = bounds;
+        for (count, pending) in (0..).zip(self.redeliveries(deliveries_max, worker, now)) {
             max = max.min(pending.reserve_max(deliveries_max));
             if max <= count {
                 return count;
@@ -366,8 +437,13 @@ impl LeaseTable {
     }
 
     /// If the next redelivery comes alone: how its last delivery has ended.
-    pub(super) fn reason_of_next_if_alone(&self, deliveries_max: Option<u64>, now: Instant) -> Option<Reason> {
-        let next = self.redeliveries(deliveries_max, now).next()?;
+    pub(super) fn reason_of_next_if_alone(
+        &self,
+        deliveries_max: Option<u64>,
+        worker: Option<u64>,
+        now: Instant,
+    ) -> Option<Reason> {
+        let next = self.redeliveries(deliveries_max, worker, now).next()?;
         (next.reserve_max(deliveries_max) == 1).then_some(next.reason)
     }
 
@@ -401,7 +477,7 @@ impl LeaseTable {
 
     /// Makes messages of the backlog pending, until [`LeaseTable::take`] finds `max`. Returns their offsets, in order.
     pub(super) fn take_from_backlog(&mut self, max: u64, bounds: QueueLimits, now: Instant) -> Vec<u64> {
-        let due = self.ready.iter().take(max as usize).take_while(|(due, _)| *due <= now).count() as u64;
+        let due = self.due(bounds.worker, now).take(max as usize).count() as u64;
         let count = (max - due).min(self.room_for_new(bounds)).min(bounds.held_max.saturating_sub(self.held() + due));
         let mut offsets = Vec::new();
         // The times keep their order.
@@ -577,7 +653,9 @@ impl LeaseTable {
             self.put_back(offset, now, |_| true);
             return false;
         }
-        let delivery = claim.before.state.delivery().unwrap_or(Delivery { at: now, size });
+        let before = claim.before.clone();
+        let delivery = Delivery { kept: None, ..before.state.delivery().unwrap_or(Delivery::new(now, size)) };
+        self.note_end_of_lease(offset, &before, true);
         self.lease_counting(offset, delivery, 0, 0);
         true
     }
@@ -717,21 +795,87 @@ impl LeaseTable {
 
     /// The same. `record`: the message's key goes on only when this record of the journal is forced.
     #[inline]
-    pub(super) fn finish_by(&mut self, offset: Offset, record: Option<Offset>) {
+    pub(super) fn finish_by(&mut self, offset: Offset, record: Option<Offset>) -> Option<LastRun> {
         self.backlog.finish(offset, record);
         self.error_bytes -= self.errors.remove(&offset.0).map_or(0, |error| error_bytes(&error));
         self.damaged.remove(&offset);
-        self.remove(offset);
+        let Pending { deliveries, state, .. } = self.remove(offset)?;
+        if deliveries >= FAILING_DELIVERIES {
+            self.failing.remove(&offset);
+        }
+        let began = state.delivery().filter(|delivery| !delivery.spans_restart).map(|delivery| delivery.at);
+        let consumer = if let LeaseState::Leased { consumer, .. } = state { Some(consumer) } else { None };
+        Some(LastRun { deliveries, consumer, began })
     }
 
     /// Sets a new end of a lease.
-    pub(super) fn extend(&mut self, offset: Offset, now: Instant, until: Instant) {
+    pub(super) fn extend(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
         let Some(consumer) = self.holder(offset).cloned() else { return };
         let pending = self.remove(offset).expect("it has a holder");
         // A claim may be reading it.
-        let delivery = pending.state.delivery().unwrap_or(Delivery { at: pending.since, size: 1 });
-        self.insert(offset, Pending { since: now, state: LeaseState::Leased { consumer, until, delivery }, ..pending });
+        let mut delivery = pending.state.delivery().unwrap_or(Delivery::new(pending.since, 1));
+        delivery.kept = delivery.kept.map(|kept| KeptLease::new(kept.holder(), lease_ms));
+        let state = LeaseState::Leased { consumer, until: now.after_ms(lease_ms), delivery };
+        self.insert(offset, Pending { since: now, state, ..pending });
     }
+
+    // ---- leases that outlast a restart; see `workers.rs` ----
+
+    /// What the journal has to keep after an extension by `lease_ms`. `None`: nothing new.
+    pub(super) fn kept_lease_with(&self, offset: Offset, lease_ms: u64) -> Option<KeptLease> {
+        let before = self.pending.get(&offset)?.state.delivery()?.kept?;
+        Some(KeptLease::new(before.holder(), lease_ms)).filter(|after| *after != before)
+    }
+
+    /// Gives the lease to `consumer`, if it is that holder's. Returns whether it is.
+    pub(super) fn take_up(&mut self, offset: Offset, holder: Holder, consumer: Consumer) -> bool {
+        let Some(&Pending { state: LeaseState::Leased { until, delivery, .. }, .. }) = self.pending.get(&offset) else {
+            return false;
+        };
+        if delivery.kept.map(KeptLease::holder) != Some(holder) {
+            return false;
+        }
+        let pending = self.remove(offset).expect("it was just seen");
+        self.insert(offset, Pending { state: LeaseState::Leased { consumer, until, delivery }, ..pending });
+        true
+    }
+
+    /// Whether some leases from before the start were not taken up yet.
+    pub(super) fn has_absent_holders(&self) -> bool {
+        // They are the last in the order of consumers.
+        matches!(self.owned.keys().next_back(), Some(Consumer::Absent(_)))
+    }
+
+    pub(super) fn jobs_of(&self, consumer: &Consumer) -> Vec<Offset> {
+        self.owned.get(consumer).into_iter().flatten().copied().collect()
+    }
+
+    /// As [`PendingMessage::due_ms`]. `None`: the message is not pending.
+    pub(super) fn stored_due_ms(&self, offset: Offset, now: Now) -> Option<i64> {
+        Some(self.pending.get(&offset)?.stored_due_ms(now))
+    }
+
+    #[inline]
+    pub(super) fn has_ended_leases(&self) -> bool {
+        !self.ended_leases.is_empty()
+    }
+
+    pub(super) fn take_ended_leases(&mut self) -> Vec<EndedLease> {
+        core::mem::take(&mut self.ended_leases)
+    }
+
+    pub(super) fn forget_ended_lease(&mut self, offset: Offset) {
+        self.ended_leases.retain(|ended| ended.offset != offset);
+    }
+
+    fn note_end_of_lease(&mut self, offset: Offset, pending: &Pending, may_still_run: bool) {
+        if let LeaseState::Leased { consumer, delivery: Delivery { kept: Some(_), .. }, .. } = &pending.state {
+            let (consumer, has_timed_out) = (consumer.clone(), pending.has_timed_out);
+            self.ended_leases.push(EndedLease { offset, consumer, may_still_run, has_timed_out });
+        }
+    }
+
+    // ---- the ends of leases ----
 
     /// It also holds for the messages that consumers have already.
     pub(super) fn set_timeout(&mut self, timeout_ms: Option<u64>) {
@@ -751,19 +895,39 @@ impl LeaseTable {
 
     /// Ends a lease. The message can be delivered again from `due` on. If it was delivered often enough, it becomes a dead
     /// letter.
-    pub(super) fn give_back(&mut self, offset: Offset, due: Instant, reason: Reason, deliveries_max: Option<u64>) {
+    pub(super) fn give_back(&mut self, offset: Offset, due: Instant, mut reason: Reason, deliveries_max: Option<u64>) {
         let Some(pending) = self.remove(offset) else { return };
         assert!(pending.state.lease().is_some(), "only a message with a lease is given back (P15)");
         // An ABORT has chosen its delay, and a message that was stolen has not failed.
-        let has_failed = matches!(reason, Reason::Expired | Reason::Disconnected);
+        let mut has_failed = matches!(reason, Reason::Expired | Reason::Disconnected);
+        self.note_end_of_lease(offset, &pending, has_failed || reason == Reason::Stolen);
+        // Its worker may have been kept from coming back, or have got other jobs beside a lone one.
+        if has_failed && pending.state.delivery().is_some_and(|delivery| delivery.spans_restart) {
+            (reason, has_failed) = (Reason::Restarted, false);
+        }
         let due = if has_failed { due.after_ms(self.backoff.delay_ms(pending.deliveries)) } else { due };
-        let pending = Pending { reason, state: LeaseState::Ready { due }, ..pending };
-        if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
+        self.retry_or_die(offset, Pending { reason, state: LeaseState::Ready { due }, ..pending }, deliveries_max);
+    }
+
+    fn retry_or_die(&mut self, offset: Offset, pending: Pending, deliveries_max: Option<u64>) {
+        if pending.is_exhausted(deliveries_max) {
+            return self.die(offset, pending);
+        }
+        if pending.deliveries >= FAILING_DELIVERIES {
+            self.failing.insert(offset);
+        }
+        self.insert(offset, pending);
+    }
+
+    /// How many messages keep failing.
+    pub(super) fn failing(&self) -> u64 {
+        self.failing.len() as u64
     }
 
     /// Ends the leases that have expired, and returns the messages that have run for too long.
     pub(super) fn expire(&mut self, now: Instant, deliveries_max: Option<u64>) -> Vec<TimedOut> {
         self.overdue.forget_ended(now);
+        self.still_running.forget_ended(now);
         let mut timed_out = Vec::new();
         while let Some((until, offset)) = self.leases.first().copied().filter(|(until, _)| *until <= now) {
             let pending = &self.pending[&offset];
@@ -794,8 +958,9 @@ impl LeaseTable {
             let limit = u64::from(batch_size).div_ceil(BATCH_FACTOR);
             (due, pending.batch_limit) = (now, NonZeroU8::new(limit.try_into().unwrap_or(u8::MAX)));
         }
+        self.note_end_of_lease(offset, &pending, true);
         let pending = Pending { reason: Reason::Expired, state: LeaseState::Ready { due }, ..pending };
-        if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
+        self.retry_or_die(offset, pending, deliveries_max);
     }
 
     /// A connection has ended, on which `consumer` has consumed last. What a RESERVE was reading for it does not count as
@@ -818,6 +983,15 @@ impl LeaseTable {
         self.give_back_all(&Consumer::Connection(connection), now, deliveries_max);
     }
 
+    /// The broker stops, so this consumer may come back for the leases that outlast that.
+    pub(super) fn await_return(&mut self, consumer: &Consumer) {
+        for offset in self.jobs_of(consumer) {
+            if let Some(kept) = self.pending[&offset].state.delivery().and_then(|delivery| delivery.kept) {
+                self.take_up(offset, kept.holder(), Consumer::Absent(kept.holder()));
+            }
+        }
+    }
+
     /// Ends the leases of a consumer that is gone.
     pub(super) fn give_back_all(&mut self, consumer: &Consumer, now: Instant, deliveries_max: Option<u64>) {
         self.overdue.note_answered(consumer, u64::MAX);
@@ -832,7 +1006,8 @@ impl LeaseTable {
     /// The next time at which a lease expires or a message becomes due.
     pub(super) fn next_change(&self, now: Instant) -> Option<Instant> {
         // Messages that are due already wait for a consumer, not for a time.
-        [self.leases.first(), self.delayed(now).next()].into_iter().flatten().map(|(at, _)| *at).min()
+        let times = [self.leases.first(), self.delayed(now).next()].into_iter().flatten().map(|(at, _)| *at);
+        times.chain(self.still_running.next_end()).min()
     }
 
     fn delayed(&self, now: Instant) -> impl Iterator<Item = &(Instant, Offset)> {
@@ -903,6 +1078,7 @@ impl LeaseTable {
         let dying = PendingDeadLetter { sequence: self.sequence, reason: pending.reason };
         self.sequence = self.sequence.wrapping_add(1);
         self.failed_below = self.failed_below.max(offset + 1);
+        self.failing.remove(&offset);
         self.insert(offset, Pending { state: LeaseState::Dying(dying), ..pending });
     }
 
@@ -1060,7 +1236,7 @@ impl LeaseTable {
 mod tests {
     use super::*;
 
-    const BOUNDS: QueueLimits = QueueLimits { held_max: 10, pending_max: 10, deliveries_max: None };
+    const BOUNDS: QueueLimits = QueueLimits { held_max: 10, pending_max: 10, deliveries_max: None, worker: None };
     const NOW: Now = Now { monotonic_ns: 5, wall_ms: 0 };
 
     fn ticket(connection: u64) -> OperationId {
@@ -1072,7 +1248,7 @@ mod tests {
     }
 
     fn alone_at(ns: u64) -> Delivery {
-        Delivery { at: Instant(ns), size: 1 }
+        Delivery::new(Instant(ns), 1)
     }
 
     /// Connection 1 reads this many messages.
@@ -1133,8 +1309,7 @@ mod tests {
 
     #[test]
     fn p13_messages_that_wait_for_a_retry_count_only_towards_all_that_are_pending() {
-        let (mut share, bounds) =
-            (LeaseTable::default(), QueueLimits { held_max: 2, pending_max: 5, deliveries_max: None });
+        let (mut share, bounds) = (LeaseTable::default(), QueueLimits { held_max: 2, pending_max: 5, ..BOUNDS });
         let reader = Reader { consumer: &consumer(1), by: ticket(1) };
         for expected in [2, 2, 1, 0] {
             let taken = share.take(9, Offset(9), bounds, reader, Instant(0));

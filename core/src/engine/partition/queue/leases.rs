@@ -3,11 +3,11 @@
 //! The reply to a CONFIRM or a REJECT is sent after its record is forced.
 
 use super::Queue;
-use super::lease_table::TimedOut;
-use crate::engine::api::{Level, Reply};
+use super::lease_table::{Backoff, LastRun, TimedOut};
+use crate::engine::api::{DoneJob, Level, Reply};
 use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
-use crate::engine::error::{Code, RequestError};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::frame::Kind;
 use crate::engine::format::journal::{self, OffsetRun, PendingDeadLetter, Reason};
 use crate::engine::format::layout;
@@ -16,13 +16,19 @@ use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::JournalAppend;
 use crate::engine::log::commit::PendingReply;
-use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, ReplyAt, WakeCondition};
+use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, WakeCondition};
 use crate::engine::ordered::OrderedSet;
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
 use alloc::format;
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
+
+/// On a queue with neither `retry-ms` nor `max-deliveries`, a job that is given back without a delay still waits from
+/// this delivery on. Otherwise one that always fails would take a worker and the disk for itself.
+const SPIN_DELIVERIES: u32 = 10;
+const SPIN_BACKOFF: Backoff = Backoff { first_ms: 100, longest_ms: 60_000 };
 
 /// A CONFIRM in a transaction that was checked.
 pub(crate) struct Confirmation {
@@ -97,9 +103,26 @@ impl Queue {
     pub(super) fn finish(&mut self, cx: &mut Context, topic: &PartitionState, offsets: &[Offset], at: Offset) {
         // One stands for all, because a consumer mostly confirms what it has got together.
         offsets.first().into_iter().for_each(|first| self.share.note_run_time(*first, cx.now()));
+        let (now, at_ms) = (cx.now(), cx.io.now().wall_ms);
+        let mut named: Option<(Option<Consumer>, Rc<str>)> = None;
         for offset in offsets {
-            self.share.finish_by(*offset, Some(at));
+            let Some(LastRun { deliveries, consumer, began }) = self.share.finish_by(*offset, Some(at)) else {
+                continue;
+            };
+            named.take_if(|(before, _)| *before != consumer);
+            let (_, worker) = named.get_or_insert_with(|| {
+                let worker = consumer.as_ref().map_or_else(Rc::default, |consumer| self.name_of(consumer));
+                (consumer, worker)
+            });
+            let ran_ms = began.map(|began| now.ms_since(began).try_into().unwrap_or(u32::MAX));
+            self.done.add(DoneJob { offset: offset.0, at_ms, deliveries, ran_ms, worker: worker.clone() });
         }
+        self.done.trim(&cx.memory);
+        self.note_finished(cx, topic, at);
+    }
+
+    /// The record at the offset `at` of the journal has finished some messages.
+    pub(super) fn note_finished(&mut self, cx: &mut Context, topic: &PartitionState, at: Offset) {
         self.journal.confirmed_below(self.share.floor(), at);
         self.wake(cx, topic);
     }
@@ -176,7 +199,12 @@ impl Queue {
             return Ok(wait);
         }
         let deliveries = self.share.deliveries(offset);
-        let delay_ms = delay_ms.unwrap_or_else(|| self.share.backoff.delay_ms(deliveries));
+        let delay_ms = delay_ms.unwrap_or_else(|| match self.share.backoff.delay_ms(deliveries) {
+            0 if deliveries >= SPIN_DELIVERIES && self.deliveries_max(topic).is_none() => {
+                SPIN_BACKOFF.delay_ms(1 + deliveries - SPIN_DELIVERIES).min(cx.config.delay_ms_max)
+            }
+            delay_ms => delay_ms,
+        });
         // The error of a dead letter is freed soon.
         let is_last = self.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
         if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(MemoryCategory::State)) {
@@ -268,9 +296,21 @@ impl Queue {
         lease_ms: u64,
     ) -> HandlerResult {
         self.check_reserved(op, &[offset], "its lease was not extended")?;
-        self.share.extend(offset, cx.now(), cx.now().after_ms(lease_ms));
+        // A start must know if the lease has another length now.
+        let kept = self.share.kept_lease_with(offset, lease_ms);
+        if kept.is_some()
+            && let Some(wait) = self.journal.flush_or_wait(cx, &self.share)
+        {
+            return Ok(wait);
+        }
+        self.share.extend(offset, cx.now(), lease_ms);
         self.changed(cx, topic);
-        Ok(Outcome::Done(Reply::Extended { offset: offset.0 }))
+        let reply = Reply::Extended { offset: offset.0 };
+        let Some(kept) = kept else { return Ok(Outcome::Done(reply)) };
+        cx.outbox.push(op.id, Output::Held(reply));
+        self.journal.push(journal::encode_abort(offset.0, kept.as_due_ms()), Some(op.id));
+        self.journal.flush(cx, &self.share);
+        Ok(Outcome::Pending)
     }
 
     /// Lets others reserve a message at once: ends its lease, or its delay.
@@ -301,15 +341,25 @@ impl Queue {
     }
 
     fn record_delay(&mut self, cx: &mut Context, offset: Offset, delay_ms: u64) {
+        // This record also tells that the lease has ended.
+        self.share.forget_ended_lease(offset);
         self.journal.push(journal::encode_abort(offset.0, cx.io.now().wall_ms.saturating_add_unsigned(delay_ms)), None);
         self.journal.flush(cx, &self.share);
     }
 
     /// Fails unless the caller has a lease for each of these messages.
-    fn check_reserved(&self, op: &Operation, offsets: &[Offset], consequence: &str) -> Result<(), RequestError> {
+    fn check_reserved(&mut self, op: &Operation, offsets: &[Offset], consequence: &str) -> Result<(), RequestError> {
         let consumer = op.caller.consumer();
+        if offsets.iter().all(|offset| self.share.holder(*offset) == Some(&consumer)) {
+            return Ok(());
+        }
+        self.take_up(&op.caller, offsets);
         let mut others = offsets.iter().filter(|offset| self.share.holder(**offset) != Some(&consumer));
         let Some(first) = others.next() else { return Ok(()) };
+        if self.share.still_running.get(op.caller.usage().worker, *first).is_some_and(|note| note.has_timed_out) {
+            let message = format!("job {first} has timed out in work queue {}; {consequence}", self.name);
+            return Err(RequestError::new(ErrorKind::TimedOut, message));
+        }
         let more = match others.count() {
             0 => String::new(),
             count => format!(" (and {count} more)"),

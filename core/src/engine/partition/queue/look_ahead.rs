@@ -214,12 +214,13 @@ impl Queue {
             Some(UnreadableMessages { offsets, error, pause_ms, read_again: cx.now().after_ms(pause_ms) });
     }
 
-    fn is_open(&self, cx: &Context) -> bool {
+    pub(super) fn is_open(&self, cx: &Context) -> bool {
         cx.is_serving() && !self.log().is_deleted()
     }
 
+    /// Other ready messages don't count: a CANCEL or a PROMOTE can have added any number, and they come later.
     fn has_room_for_due(&self, cx: &Context) -> bool {
-        self.share.backlog.ready() < 2 * cx.io.scaled(READY_MAX)
+        self.share.backlog.ready_by_time() < 2 * cx.io.scaled(READY_MAX)
     }
 
     fn promote(&mut self, cx: &mut Context, topic: &PartitionState) {

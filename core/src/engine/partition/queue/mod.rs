@@ -11,6 +11,8 @@
 //! | `waiting.rs` | WAITING and CANCEL |
 //! | `settings.rs` | CONFIGURE |
 //! | `leases.rs` | CONFIRM, ABORT, REJECT, EXTEND, STEAL and the timeout |
+//! | `workers.rs`, `still_running.rs` | leases that outlast a restart, and BUSY |
+//! | `lists.rs`, `done_jobs.rs` | QUEUES, PENDING, CONSUMERS and DONE |
 //! | `promotion.rs` | PROMOTE |
 //! | `run_times.rs` | finds the jobs that hang |
 //! | `dead_letters.rs` | gives up on a message |
@@ -21,11 +23,13 @@ mod acknowledgements;
 mod backlog;
 mod dead_letters;
 mod delivery;
+mod done_jobs;
 mod hidden;
 mod holds;
 mod journal;
 mod lease_table;
 mod leases;
+mod lists;
 mod look_ahead;
 mod members;
 mod overdue;
@@ -35,16 +39,17 @@ mod run_times;
 mod screening;
 mod settings;
 mod steering;
+mod still_running;
 mod throttle;
 mod waiting;
+mod workers;
 
 pub(super) use delivery::{ClaimRequest, ReserveRequest};
 pub(super) use settings::check_settings;
 
 use super::topic::PartitionState;
-use crate::engine::api::{ConsumerStatus, Level, OperationId, PendingJob, QueueContents, QueueReport, QueueStatus};
+use crate::engine::api::{Level, OperationId};
 use crate::engine::budget::memory::MemoryCategory;
-use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -63,6 +68,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 use dead_letters::DeadLetters;
+use done_jobs::DoneJobs;
 use journal::Journal;
 use lease_table::{LeaseTable, QueueLimits};
 use look_ahead::LookAhead;
@@ -87,7 +93,7 @@ pub(super) struct Queue {
     /// The address of the client that has created it since the start. Empty: none.
     maker: String,
     toml: TopicToml,
-    alterations: Tasks<(Option<OperationId>, Result<TopicToml, StorageError>)>,
+    alterations: Tasks<(Option<Operation>, Result<TopicToml, StorageError>)>,
     share: LeaseTable,
     look: LookAhead,
     /// Messages that were removed before they were ever delivered, until a consumer is told.
@@ -98,7 +104,8 @@ pub(super) struct Queue {
     journal: Journal,
     dead_letters: DeadLetters,
     members: Members,
-    /// The open connections that have got messages.
+    done: DoneJobs,
+    /// The open connections that have got messages, and those of workers that have asked for some.
     callers: OrderedMap<ConnectionId, Caller>,
     deliveries: Tasks<delivery::DeliveryResult>,
     /// See `throttle.rs`. The next RESERVE removes those that no consumer has any more.
@@ -118,7 +125,7 @@ impl Queue {
         driver: Driver,
         (toml, state): (TopicToml, QueueState),
     ) -> Queue {
-        let mut share = LeaseTable::recovered(state, cx.io.now(), cx.config.delay_ms_max);
+        let mut share = LeaseTable::recovered(state, cx.io.now(), cx.config.lease_ms_max, cx.config.delay_ms_max);
         share.join(cx.memory.account(MemoryCategory::State));
         let journal = Journal::new(driver, share.floor());
         let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(TaskOwner::Log(journal.log().key())));
@@ -138,6 +145,7 @@ impl Queue {
             journal,
             dead_letters,
             members,
+            done: DoneJobs::new(&cx.memory),
             callers,
             deliveries,
             lone_jobs: OrderedSet::new(),
@@ -283,11 +291,18 @@ impl Queue {
 
     /// A connection was closed: gives back the messages that it had reserved.
     pub(super) fn disconnect(&mut self, cx: &mut Context, topic: &PartitionState, caller: &Caller) {
-        self.callers.remove(&caller.connection());
+        if !cx.is_serving() {
+            self.share.await_return(&Consumer::Connection(caller.connection()));
+        }
         // A stop of the broker is no failure of a job.
         let deliveries_max = self.deliveries_max(topic).filter(|_| cx.is_serving());
         let due = cx.now().after_ms(caller.usage().worker.map_or(0, |_| WORKER_EXIT_MS));
         self.share.disconnect(caller.connection(), &caller.consumer(), due, deliveries_max);
+        // That needs to know the connection's worker.
+        if self.share.has_ended_leases() {
+            self.record_ended_leases(cx);
+        }
+        self.callers.remove(&caller.connection());
         self.changed(cx, topic);
     }
 
@@ -313,6 +328,9 @@ impl Queue {
 
     /// Call this when messages may have become ready or dead letters, or a lease has another end.
     pub(super) fn changed(&mut self, cx: &mut Context, topic: &PartitionState) {
+        if self.share.has_ended_leases() {
+            self.record_ended_leases(cx);
+        }
         self.share.end_delays_below(topic.log.start(), cx.now());
         self.dead_letters.advance(cx, topic, &self.share, &self.journal);
         self.has_more(cx, topic);
@@ -344,18 +362,32 @@ impl Queue {
 
     /// Takes the operation that has waited longest, if there is a message for it.
     pub(super) fn next_to_wake(&self, cx: &Context, topic: &mut PartitionState) -> Option<OperationId> {
-        self.can_deliver(cx, topic).then(|| topic.waiters.pop(&WakeCondition::Message(self.key()))).flatten()
+        let cause = WakeCondition::Message(self.key());
+        if !self.can_deliver(cx, topic) {
+            return None;
+        }
+        if self.share.still_running.is_empty() {
+            return topic.waiters.pop(&cause);
+        }
+        let would_get_one = |it: &OperationId| self.can_deliver_to(cx, topic, self.worker_of(it.connection));
+        let first = topic.waiters.of(&cause).find(would_get_one)?;
+        topic.waiters.remove(&cause, first);
+        Some(first)
     }
 
     pub(super) fn can_deliver(&self, cx: &Context, topic: &PartitionState) -> bool {
+        self.can_deliver_to(cx, topic, None)
+    }
+
+    fn can_deliver_to(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
         let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
-        let is_ready = self.share.has_ready(limit, self.bounds(cx, topic), cx.now());
+        let is_ready = self.share.has_ready(limit, self.bounds(cx, topic, worker), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.
         let has_gap = limit < start && start < topic.log.stable();
         (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name) && self.unforced_reset.is_none()
     }
 
-    fn bounds(&self, cx: &Context, topic: &PartitionState) -> QueueLimits {
+    fn bounds(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> QueueLimits {
         // A checkpoint has all pending messages, and is one frame.
         let mut pending_max = PENDING_CEILING;
         // Without memory for more, consumers get the messages that are pending already. A few new ones are always allowed,
@@ -363,116 +395,7 @@ impl Queue {
         if cx.memory.is_full(MemoryCategory::State) {
             pending_max = pending_max.min(self.share.pending().max(PENDING_ALWAYS));
         }
-        QueueLimits { held_max: cx.config.pending_max.into(), pending_max, deliveries_max: self.deliveries_max(topic) }
-    }
-
-    // ---- QUEUES, PENDING, CONSUMERS ----
-
-    pub(super) fn status(&self, cx: &Context, topic: &PartitionState) -> QueueStatus {
-        let (journal, backlog) = (self.log().status(), self.share.backlog.counts(&cx.io, topic.log.start()));
-        let status = self.share.status(cx.now(), topic.log.start());
-        let (mut ready, mut blocked, mut damaged) = (status.ready + backlog.ready, backlog.blocked, status.damaged);
-        if let Some(damage) = self.blocking_damage(topic) {
-            damaged += damage.end.0 - damage.start.0;
-            blocked += topic.log.message_counts().between(damage.end..topic.log.expected_stable().max(damage.end));
-        } else {
-            ready = self.with_unseen(topic, ready);
-        }
-        QueueStatus {
-            group: self.full_name.clone(),
-            waiting: topic.waiters.count(&WakeCondition::Message(self.key())) as u64,
-            journal_bytes: journal.bytes,
-            journal_forces: journal.forces,
-            paused: topic.is_paused(&self.name),
-            ready,
-            scheduled: backlog.scheduled,
-            blocked,
-            damaged,
-            ..status
-        }
-    }
-
-    /// Adds the messages that it has not looked at to a number of those that it has. These can have been removed since.
-    fn with_unseen(&self, topic: &PartitionState, seen: u64) -> u64 {
-        let (next, end) = (self.share.next(), topic.log.expected_stable());
-        let counts = topic.log.message_counts();
-        let all = seen + counts.between(next..end);
-        all.min(counts.between(self.share.floor()..end.max(next)))
-    }
-
-    pub(super) fn contents(&self, cx: &Context, topic: &PartitionState) -> QueueContents {
-        let backlog = self.share.backlog.counts(&cx.io, topic.log.start());
-        cx.io.spend(meter::TOPIC);
-        QueueContents {
-            name: self.full_name.clone(),
-            letters_producer: dead_letters::producer(&self.journal),
-            undelivered: self.with_unseen(topic, backlog.ready + backlog.blocked)
-                + topic.log.held_back(self.share.next()),
-        }
-    }
-
-    pub(super) fn report(&self, cx: &Context, topic: &PartitionState) -> QueueReport {
-        let (status, dead_letters) = (self.status(cx, topic), self.share.died());
-        cx.io.spend(status.reserved * meter::ENTRY);
-        let mut report = QueueReport { status, dead_letters, ..QueueReport::default() };
-        for run in self.share.running(cx.now()) {
-            report.longest_ms = report.longest_ms.max(run.ms);
-            report.slow += u64::from(run.is_slow);
-        }
-        report
-    }
-
-    /// `filter`: only messages that were not delivered for so many milliseconds, and that this consumer has.
-    pub(super) fn pending(
-        &self,
-        cx: &Context,
-        op: &Operation,
-        (from, max): (Offset, u64),
-        filter: (u64, Option<&Consumer>),
-    ) -> Vec<PendingJob> {
-        cx.io.spend(self.share.pending() * meter::ENTRY);
-        let shown = |consumer: &Consumer| {
-            let (connection, mut name) = self.shown(consumer);
-            if op.is_for_streams {
-                op.caller.shorten(&mut name);
-            }
-            (connection, name)
-        };
-        let wants_run_times = op.caller.usage().wants_run_times;
-        let jobs = self.share.list(from, filter, cx.now(), shown).take(max as usize);
-        jobs.map(|job| PendingJob { run: job.run.filter(|_| wants_run_times), ..job }).collect()
-    }
-
-    pub(super) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerStatus> {
-        cx.io.spend(self.share.pending() * meter::ENTRY);
-        let mut list = self.share.consumers(cx.now(), |consumer| self.shown(consumer));
-        if op.is_for_streams {
-            list = self.members.complete(cx.now(), list);
-            list.iter_mut().for_each(|consumer| op.caller.shorten(&mut consumer.name));
-        } else if op.caller.usage().wants_run_times {
-            list.extend(self.idle_consumers(cx));
-        }
-        list
-    }
-
-    /// Those that are connected, and have finished all jobs that they got from this queue.
-    fn idle_consumers(&self, cx: &Context) -> Vec<ConsumerStatus> {
-        cx.io.spend(self.callers.len() as u64 * meter::ENTRY);
-        let mut idle = Vec::new();
-        for consumer in OrderedSet::from_iter(self.callers.values().map(Caller::consumer)) {
-            if self.share.reserved_by(&consumer) == 0 {
-                let (connection, name) = self.shown(&consumer);
-                idle.push(ConsumerStatus { name, connection, ..ConsumerStatus::default() });
-            }
-        }
-        idle
-    }
-
-    /// A consumer as lists show it: the number of its connection, or 0, and its address or name.
-    fn shown(&self, consumer: &Consumer) -> (u64, String) {
-        match consumer {
-            Consumer::Connection(id) => (id.0, self.callers.get(id).map_or("", Caller::peer).into()),
-            Consumer::Named(name) => (0, String::from(&**name)),
-        }
+        let (held_max, deliveries_max) = (cx.config.pending_max.into(), self.deliveries_max(topic));
+        QueueLimits { held_max, pending_max, deliveries_max, worker }
     }
 }

@@ -8,10 +8,10 @@ use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
 use crate::engine::io::TaskId;
-use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::engine::operation::{Caller, HandlerResult, Operation, Outcome, WakeCondition};
 use crate::engine::partition::settings::{not_stored, refusal, store};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings};
+use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings, with_redis_lease};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -50,6 +50,18 @@ impl Queue {
         named_ms.unwrap_or_else(|| self.toml.queue.get_or_default(QueueSetting::LeaseMs).min(cx.config.lease_ms_max))
     }
 
+    /// The same for a delivery. Redis's consumers name the longest lease, because Redis has none.
+    #[inline]
+    pub(in crate::engine::partition) fn lease_ms_for(
+        &self,
+        cx: &Context,
+        op: &Operation,
+        named_ms: Option<u64>,
+    ) -> u64 {
+        let is_overruled = op.is_for_streams && self.toml.queue.get(QueueSetting::RedisLease) == Some(1);
+        self.lease_ms(cx, named_ms.filter(|_| !is_overruled))
+    }
+
     pub(super) fn timeout_ms(&self) -> Option<u64> {
         self.toml.queue.get(QueueSetting::TimeoutMs).filter(|ms| *ms > 0)
     }
@@ -62,7 +74,7 @@ impl Queue {
         self.share.backoff = Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) };
     }
 
-    fn configured(&self, cx: &Context, topic: &PartitionState) -> Reply {
+    fn configured(&self, cx: &Context, topic: &PartitionState, caller: &Caller) -> Reply {
         let mut all = QueueSettings::NONE;
         for row in QUEUE_SETTINGS {
             all.set(row.setting, Some(self.toml.queue.get_or_default(row.setting)));
@@ -72,6 +84,9 @@ impl Queue {
         all.set(QueueSetting::RetryMaxMs, Some(self.share.backoff.longest_ms));
         // The reply stays as released programs know it, unless this is used.
         all.set(QueueSetting::TimeoutMs, self.timeout_ms());
+        if !caller.usage().wants_job_details {
+            all.set(QueueSetting::RedisLease, None);
+        }
         Reply::Configured(Box::new(all))
     }
 
@@ -86,13 +101,13 @@ impl Queue {
         if !self.alterations.is_empty() {
             return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
         }
-        let toml = TopicToml { queue: change.apply(self.toml.queue), ..self.toml.clone() };
+        let toml = TopicToml { queue: with_redis_lease(*change).apply(self.toml.queue), ..self.toml.clone() };
         if toml == self.toml {
-            return Ok(Outcome::Done(self.configured(cx, topic)));
+            return Ok(Outcome::Done(self.configured(cx, topic, &op.caller)));
         }
         check_settings(cx, topic, &change.apply(QueueSettings::default()))?;
-        let (log, id) = (self.log().clone(), op.id);
-        self.alterations.spawn(cx, None, |io| async move { (Some(id), store(io, log, toml).await) });
+        let (log, op) = (self.log().clone(), op.clone());
+        self.alterations.spawn(cx, None, |io| async move { (Some(op), store(io, log, toml).await) });
         Ok(Outcome::BLOCKING)
     }
 
@@ -112,9 +127,9 @@ impl Queue {
             (Some(operation), Ok(toml)) => {
                 self.toml = toml;
                 self.apply_settings(cx);
-                cx.outbox.answer(operation, self.configured(cx, topic));
+                cx.outbox.answer(operation.id, self.configured(cx, topic, &operation.caller));
             }
-            (Some(operation), Err(error)) => not_stored(cx, operation, &format!("work queue {}", self.name), error),
+            (Some(operation), Err(error)) => not_stored(cx, operation.id, &format!("work queue {}", self.name), error),
             (None, Ok(_)) => {}
             // A full disk must not stop a deletion (P11).
             (None, Err(error)) => drop(refusal(cx, &format!("work queue {}", self.name), error)),

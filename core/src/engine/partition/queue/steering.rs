@@ -77,6 +77,7 @@ impl Queue {
         state.next = to.0;
         let Some(at) = self.append_for_move(cx, &encode_checkpoint(&state))? else { return Ok(None) };
         self.share.move_to(to, kept_below);
+        self.done.clear();
         self.share
             .change_cancellations(|cancellations| cancellations.skipped.end = cancellations.skipped.end.min(to.0));
         // Retention and packing must spare at once what is to be delivered again.

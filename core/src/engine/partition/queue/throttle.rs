@@ -51,18 +51,19 @@ impl WorkerLoad {
 }
 
 impl Queue {
-    /// Whether the next delivery is that of a lone job.
+    /// Whether the next delivery to this worker is that of a lone job.
     #[inline]
     pub(in crate::engine::partition) fn is_lone_job_due(
         &self,
         cx: &Context,
         topic: &PartitionState,
+        worker: Option<u64>,
         is_for_share_group: bool,
     ) -> bool {
-        if !self.share.has_due(cx.now()) || topic.is_paused(&self.name) {
+        if !self.share.has_due(worker, cx.now()) || topic.is_paused(&self.name) {
             return false;
         }
-        let reason = self.share.reason_of_next_if_alone(self.deliveries_max(topic), cx.now());
+        let reason = self.share.reason_of_next_if_alone(self.deliveries_max(topic), worker, cx.now());
         reason.is_some_and(|reason| reason != Reason::Aborted || is_for_share_group)
     }
 
@@ -81,10 +82,13 @@ impl Queue {
         };
         let Some(worker) = caller.usage().worker else { return of(caller) };
         cx.io.spend(self.callers.len() as u64 * meter::ENTRY);
+        // A job from before the start may run in this worker.
+        let may_be_absent = caller.usage().token.is_some() && self.share.has_absent_holders();
+        let least = if may_be_absent { WorkerLoad::Jobs } else { WorkerLoad::Nothing };
         let is_of_worker = |other: &&Caller| {
             other.usage().worker == Some(worker) && other.principal().name() == caller.principal().name()
         };
-        self.callers.values().filter(is_of_worker).map(of).fold(of(caller), WorkerLoad::max)
+        self.callers.values().filter(is_of_worker).map(of).fold(of(caller).max(least), WorkerLoad::max)
     }
 
     /// Whether the next reply has only one job. `own`: the reply with this consumer's own jobs from an offset on.
@@ -98,7 +102,7 @@ impl Queue {
             Some((consumer, from)) => {
                 self.share.is_claimed_alone(&consumer, from.max(topic.log.start()), self.deliveries_max(topic))
             }
-            None => self.is_lone_job_due(cx, topic, true),
+            None => self.is_lone_job_due(cx, topic, None, true),
         }
     }
 }

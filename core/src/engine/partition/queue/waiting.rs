@@ -75,7 +75,8 @@ impl Queue {
         };
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
         self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
-        self.finish(cx, topic, &offsets, at);
+        offsets.iter().for_each(|offset| _ = self.share.finish_by(*offset, Some(at)));
+        self.note_finished(cx, topic, at);
         self.note_cancelled(cx, topic, &offsets);
         Ok(Outcome::Pending)
     }
@@ -127,12 +128,20 @@ impl Queue {
             (_, Some(WaitingState::Ready)) => JobStage::Ready,
             _ if job >= self.share.next() && !is_cancelled => JobStage::Unseen,
             _ if job.0 < self.toml.begins && !is_cancelled => JobStage::Skipped,
+            _ if let Some(done) = self.done.newest_first().find(|done| done.offset == job.0) => {
+                JobStage::Done(done.clone())
+            }
             _ => {
+                let since_ms = self.toml.created_ms;
                 let producer = dead_letters::producer(&self.journal);
                 let is_in_doubt = job.0 < cancellations.forgotten_below || cancellations.skipped.contains(&job.0);
                 JobStage::Finished {
                     is_cancelled: (is_cancelled || !is_in_doubt).then_some(is_cancelled),
-                    letters: self.share.letters_to_search(job).map(|stored| DeadLetterIds { producer, stored }),
+                    letters: self.share.letters_to_search(job).map(|stored| DeadLetterIds {
+                        producer,
+                        stored,
+                        since_ms,
+                    }),
                 }
             }
         };

@@ -1,4 +1,4 @@
-//! Reads the attributes of a message: `key=`, `id=`, `sent=`, `delay=`, `at=`, `null=` and `h.<name>=`.
+//! Reads the attributes of a message: `key=`, `id=`, `idText=`, `sent=`, `delay=`, `at=`, `null=` and `h.<name>=`.
 
 use super::quote::quoted;
 use super::words::{Words, parse_number, parse_time};
@@ -19,13 +19,14 @@ pub(super) struct ParsedAttributes {
     pub(super) attributes: Attributes,
     pub(super) nulls: Nulls,
     pub(super) id: Option<(u64, u32)>,
+    pub(super) id_text: Option<Vec<u8>>,
 }
 
 impl ParsedAttributes {
     /// Reads all remaining words.
     pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<ParsedAttributes, RequestError> {
-        let ParsedAttributes { mut attributes, mut nulls, mut id } = ParsedAttributes::default();
-        let mut time = None;
+        let ParsedAttributes { mut attributes, mut nulls, mut id, mut id_text } = ParsedAttributes::default();
+        let (mut time, mut text_of_id) = (None, None);
         while let Some(word) = words.next() {
             let equals = memchr::memchr(b'=', word).unwrap_or(0);
             let (name, value) = (&word[..equals], &word[(equals + 1).min(word.len())..]);
@@ -45,7 +46,12 @@ impl ParsedAttributes {
                     }
                     true
                 }
-                (b"id", _) if takes_id => id.replace(words.id(word)?).is_none(),
+                (b"id", _) if takes_id => {
+                    let read = words.id_with_text(word)?;
+                    text_of_id = read.text;
+                    id.replace(read.id).is_none()
+                }
+                (b"idText", _) => id_text.replace(decoded(value)?).is_none(),
                 (b"null", _) => {
                     let named = parse_nulls(value).ok_or_else(|| wrong("a list like null=value,0,2"))?;
                     core::mem::replace(&mut nulls, named).is_empty()
@@ -66,7 +72,7 @@ impl ParsedAttributes {
         if let Some((header, value)) = time {
             add_header(&mut attributes, header.into(), value.into())?;
         }
-        Ok(ParsedAttributes { attributes, nulls, id })
+        Ok(ParsedAttributes { attributes, nulls, id, id_text: id_text.or(text_of_id) })
     }
 
     /// Fails if a part is null and has bytes, which would be lost.

@@ -2,20 +2,25 @@
 //! formatted on the stack.
 
 use crate::engine::api::{
-    Item, JobState, JobStep, LEVELS, Level, PartitionLabel, PartitionList, PendingJob, PendingState, QueueReport,
-    Reply, RunTime, SettingValue, TopicStatus, WaitingState, percent,
+    ConsumerReport, DoneJob, Item, JobCounts, JobState, JobStep, LEVELS, Level, PartitionLabel, PartitionList,
+    PendingJob, PendingState, QueueReport, Reply, RunTime, SettingValue, TopicStatus, WaitingState, percent,
 };
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::message::{Message, Nulls};
 use crate::engine::metric::{Decimal, Histogram, Value};
 use crate::engine::settings::Origin;
-use crate::engine::wire::Codec;
+use crate::engine::wire::{Codec, Features};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 /// Appends a reply: all its lines, each with a newline.
 pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
+    encode_for(out, reply, Features::default());
+}
+
+/// The same, with the fields that a connection has asked for.
+pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
     match reply {
         Reply::Published { offset, level, batch } => {
             number(out, "OK ", *offset);
@@ -35,7 +40,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
                 Item::Topic(name) => source_line(out, name, partitions.next().flatten()),
                 Item::Gap { first, next } => encode_gap(out, first, next),
                 Item::Message { offset, message, deliveries } => {
-                    encode_message(out, offset, &message, *meta, deliveries);
+                    message_lines(out, offset, &message, (*meta, features.job_details), deliveries);
                 }
             });
             return encode_end(out, messages.count());
@@ -125,13 +130,14 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         }
         Reply::Forced { level } => text(out, "FORCED ", level.as_str()),
         Reply::Consumers(consumers) => {
-            for consumer in consumers {
+            for ConsumerReport { status: consumer, hung, is_stuck } in consumers {
                 escaped(out, "CONSUMER name=", if consumer.name.is_empty() { "(none)" } else { &consumer.name });
                 number(out, " connection=", consumer.connection);
                 number(out, " reserved=", consumer.reserved);
                 number(out, " idleMs=", consumer.idle_ms);
                 number(out, " first=", consumer.first);
                 number(out, " last=", consumer.last);
+                counts_above_zero(out, [(" hung=", *hung), (" stuck=", (*is_stuck).into())]);
                 out.push(b'\n');
             }
             return encode_end(out, consumers.len() as u64);
@@ -141,7 +147,23 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Stolen { offset } => number(out, "STOLEN ", *offset),
         Reply::Rejected { offset } => number(out, "REJECTED ", *offset),
         Reply::Promoted { count } => number(out, "PROMOTED ", *count),
-        Reply::JobSteps(steps) => return job_steps(out, steps),
+        Reply::JobSteps(steps) => return job_steps(out, steps, features.job_details),
+        Reply::DoneJobs(jobs) => {
+            for job in jobs {
+                number(out, "DONE ", job.offset);
+                done_fields(out, job);
+                out.push(b'\n');
+            }
+            return encode_end(out, jobs.len() as u64);
+        }
+        Reply::IdTexts(texts) => {
+            for (offset, text) in texts {
+                number(out, "ID ", *offset);
+                id_text(out, Some(text));
+                out.push(b'\n');
+            }
+            return encode_end(out, texts.len() as u64);
+        }
         Reply::Searched(searched) => {
             number(out, "SEARCHED next=", searched.next);
             number(out, " left=", searched.left);
@@ -192,7 +214,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             return;
         }
         Reply::Queues(queues) => {
-            for QueueReport { status: queue, longest_ms, slow, .. } in queues {
+            for QueueReport { status: queue, longest_ms, slow, details, .. } in queues {
                 text(out, "QUEUE name=", &queue.group);
                 number(out, " confirmed=", queue.confirmed);
                 number(out, " next=", queue.next);
@@ -208,11 +230,11 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
                 number(out, " consumers=", queue.consumers);
                 encode_paused(out, queue.paused);
                 let waiting = [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)];
-                for (name, count) in waiting.into_iter().chain([(" longestMs=", *longest_ms), (" slow=", *slow)]) {
-                    if count > 0 {
-                        number(out, name, count);
-                    }
-                }
+                counts_above_zero(out, waiting);
+                counts_above_zero(out, [(" longestMs=", *longest_ms), (" slow=", *slow)]);
+                let JobCounts { done, failing, hung, stuck_workers } = *details;
+                counts_above_zero(out, [(" done=", done), (" failing=", failing)]);
+                counts_above_zero(out, [(" hung=", hung), (" stuckWorkers=", stuck_workers)]);
                 out.push(b'\n');
             }
             return encode_end(out, queues.len() as u64);
@@ -284,7 +306,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
     out.push(b'\n');
 }
 
-fn job_steps(out: &mut Vec<u8>, steps: &[JobStep]) {
+fn job_steps(out: &mut Vec<u8>, steps: &[JobStep], with_details: bool) {
     for step in steps {
         number(out, "JOB offset=", step.offset);
         number(out, " partition=", step.partition);
@@ -292,6 +314,12 @@ fn job_steps(out: &mut Vec<u8>, steps: &[JobStep]) {
         text(out, " state=", step.state.word());
         step.time_ms.into_iter().for_each(|time_ms| number(out, " time=", time_ms));
         job_details(out, &step.state);
+        if with_details {
+            id_text(out, step.id_text.as_deref());
+            if let JobState::Done(Some(job)) = &step.state {
+                done_fields(out, job);
+            }
+        }
         if step.is_paused {
             text(out, " paused=", "yes");
         }
@@ -326,6 +354,31 @@ fn job_details(out: &mut Vec<u8>, state: &JobState) {
     }
 }
 
+fn done_fields(out: &mut Vec<u8>, job: &DoneJob) {
+    number(out, " at=", job.at_ms);
+    number(out, " deliveries=", job.deliveries);
+    job.ran_ms.into_iter().for_each(|ms| number(out, " ranMs=", ms));
+    if !job.worker.is_empty() {
+        escaped(out, " peer=", &job.worker);
+    }
+}
+
+#[inline]
+fn id_text(out: &mut Vec<u8>, id: Option<&[u8]>) {
+    if let Some(id) = id {
+        text(out, " idText=", "");
+        percent::encode(out, id);
+    }
+}
+
+fn counts_above_zero(out: &mut Vec<u8>, counts: [(&str, u64); 2]) {
+    for (name, count) in counts {
+        if count > 0 {
+            number(out, name, count);
+        }
+    }
+}
+
 fn run_time(out: &mut Vec<u8>, run: Option<RunTime>) {
     let Some(run) = run else { return };
     number(out, " runningMs=", run.ms);
@@ -347,7 +400,12 @@ impl PartitionLabel {
             }
             (
                 PartitionLabel::Index(index),
-                Reply::Groups(_) | Reply::Queues(_) | Reply::Pending(_) | Reply::Consumers(_) | Reply::Waiting(_),
+                Reply::Groups(_)
+                | Reply::Queues(_)
+                | Reply::Pending(_)
+                | Reply::Consumers(_)
+                | Reply::Waiting(_)
+                | Reply::DoneJobs(_),
             ) => {
                 let lines = lines_of_partition(out, reply, *index);
                 encode_end(out, lines);
@@ -443,6 +501,7 @@ fn cause(kind: ErrorKind) -> &'static str {
         ErrorKind::BadQueueSetting(_) => "bad-queue-setting",
         ErrorKind::BadHeader | ErrorKind::BadHeaderName => "bad-header",
         ErrorKind::BadNulls => "bad-nulls",
+        ErrorKind::TimedOut => "timed-out",
         ErrorKind::Plain(_)
         | ErrorKind::RedisErr
         | ErrorKind::RedisNoGroup
@@ -484,6 +543,17 @@ pub(in crate::engine::wire) fn one_line(text: &str) -> impl Iterator<Item = u8> 
 /// `MSGX`; for a work queue this includes the number of deliveries.
 #[inline]
 pub fn encode_message(out: &mut Vec<u8>, offset: u64, message: &Message<'_>, meta: bool, deliveries: Option<u32>) {
+    message_lines(out, offset, message, (meta, false), deliveries);
+}
+
+#[inline]
+fn message_lines(
+    out: &mut Vec<u8>,
+    offset: u64,
+    message: &Message<'_>,
+    (meta, with_id_text): (bool, bool),
+    deliveries: Option<u32>,
+) {
     let value = message.value;
     // The payload, two numbers of 20 digits and the words around them. So the buffer grows at most once for a message.
     out.reserve(value.len() + 64);
@@ -494,6 +564,9 @@ pub fn encode_message(out: &mut Vec<u8>, offset: u64, message: &Message<'_>, met
         if let Some((producer, sequence)) = message.producer {
             number(out, " id=", producer);
             number(out, ":", u64::from(sequence));
+        }
+        if with_id_text {
+            id_text(out, message.id_text());
         }
         if let Some(sent_ms) = message.sent_ms {
             number(out, " sent=", sent_ms);

@@ -1,6 +1,6 @@
 //! Reads FAILED, RETRY, DROP and REDRIVE, and writes their replies.
 
-use super::encode::{self, encode_end, encode_reply, number};
+use super::encode::{self, encode_end, encode_for, number};
 use super::publish::check_limits;
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_position};
@@ -18,10 +18,10 @@ const LETTERS_MAX: u64 = 1000;
 pub(super) static VERBS: [Verb; 4] = [
     Verb {
         name: "FAILED",
-        usage: "FAILED [@topic] <group>|* <from offset> <max messages> [since-creation] [key=<key>] [text=<text>]",
+        usage: "FAILED [@topic] <group>|* <from offset> <max messages> [since-creation] [key=<key>] [id=<id>] [text=<text>]",
     },
-    Verb { name: "RETRY", usage: "RETRY [@topic] <group>|* <offset>…|all [key=<key>] [text=<text>]" },
-    Verb { name: "DROP", usage: "DROP [@topic] <group>|* <offset>…|all [key=<key>] [text=<text>]" },
+    Verb { name: "RETRY", usage: "RETRY [@topic] <group>|* <offset>…|all [key=<key>] [id=<id>] [text=<text>]" },
+    Verb { name: "DROP", usage: "DROP [@topic] <group>|* <offset>…|all [key=<key>] [id=<id>] [text=<text>]" },
     Verb { name: "REDRIVE", usage: "REDRIVE [@topic] <offset>…" },
 ];
 
@@ -58,6 +58,7 @@ fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result
         range,
         only,
         key: None,
+        id: None,
         text: None,
         since_creation: false,
         scope,
@@ -96,9 +97,10 @@ fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result
             failed.scope = DeadLetterScope::OwnLog;
             continue;
         }
-        let (filter, value) = match (word.strip_prefix(b"key="), word.strip_prefix(b"text=")) {
-            (Some(key), _) if failed.key.is_none() => (&mut failed.key, key),
-            (_, Some(text)) if failed.text.is_none() => (&mut failed.text, text),
+        let (filter, value) = match [&b"key="[..], b"id=", b"text="].map(|name| word.strip_prefix(name)) {
+            [Some(key), ..] if failed.key.is_none() => (&mut failed.key, key),
+            [_, Some(id), _] if failed.id.is_none() => (&mut failed.id, id),
+            [.., Some(text)] if failed.text.is_none() => (&mut failed.text, text),
             _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
         };
         // Probably a variable was not set, and every letter has the empty text.
@@ -119,9 +121,10 @@ fn select_offsets(words: &mut Words<'_>, failed: &mut FailedJobsRequest) -> Resu
     Ok(())
 }
 
-pub(super) fn write(out: &mut Vec<u8>, result: Result<Response, RequestError>, with_cause: bool) {
+pub(super) fn write(out: &mut Vec<u8>, result: Result<Response, RequestError>, features: Features) {
+    let with_cause = features.causes;
     match result {
-        Ok(Response::Reply(reply)) => encode_reply(out, &reply),
+        Ok(Response::Reply(reply)) => encode_for(out, &reply, features),
         Ok(Response::Redriven(letters)) => {
             for redriven in &letters {
                 number(out, "LETTER ", redriven.letter);

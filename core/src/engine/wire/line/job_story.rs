@@ -1,19 +1,32 @@
-//! Reads JOB.
+//! Reads JOB and IDS.
 
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number, parse_position};
 use crate::engine::error::RequestError;
 use crate::engine::format::producers::{Id, is_of_text};
+use crate::engine::scripts::job_ids::OFFSETS_MAX;
 use crate::engine::scripts::job_search::JobFilter;
 use crate::engine::scripts::job_story::{JobName, JobQuery};
 use alloc::vec::Vec;
 
-pub(super) static VERB: Verb =
-    Verb { name: "JOB", usage: "JOB [@topic] id=<id>|[<partition>:]<offset> [key=<key>] [id=<id>]" };
+pub(super) static VERBS: [Verb; 2] = [
+    Verb { name: "JOB", usage: "JOB [@topic] id=<id>|[<partition>:]<offset> [key=<key>] [id=<id>]" },
+    Verb { name: "IDS", usage: "IDS [@topic] <offset>…" },
+];
 
 /// `None`: it is another verb.
 pub(in crate::engine::wire) fn read(name: &[u8], rest: &[u8]) -> Option<Result<JobQuery, RequestError>> {
-    VERB.is(name).then(|| query(Words { verb: &VERB, rest }))
+    let words = Words { verb: VERBS.iter().find(|verb| verb.is(name))?, rest };
+    Some(if words.verb.name == "IDS" { id_texts(words) } else { query(words) })
+}
+
+fn id_texts(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
+    let (topic, offsets) = (words.topic()?, words.offsets()?);
+    if offsets.len() > OFFSETS_MAX {
+        return Err(words.wrong(format_args!("it takes at most {OFFSETS_MAX} offsets")));
+    }
+    words.end()?;
+    Ok(JobQuery { topic, job: JobName::TextsOf(offsets.into_iter().collect()) })
 }
 
 fn query(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
@@ -33,7 +46,10 @@ fn query(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
         let wanted = search.get_or_insert_default();
         match word.strip_prefix(b"key=") {
             Some(key) if wanted.key.is_none() => wanted.key = Some(words.decoded(word, key)?),
-            None if word.starts_with(b"id=") && wanted.ids.is_empty() => wanted.ids = ids(&words, word)?,
+            None if word.starts_with(b"id=") && wanted.ids.is_empty() => {
+                wanted.ids = ids(&words, word)?;
+                wanted.id_text = words.id_with_text(word)?.text;
+            }
             _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
         }
     }

@@ -46,7 +46,7 @@ pub use words::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX};
 use crate::engine::api::{Attributes, Body, Content, Input, Level, Publish, Reply, Request, Transaction};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::wire::features::{
-    CAUSES, DUPLICATES, ENABLE, Features, PARTITIONS, RUN_TIMES, TRANSACTIONS, WORKER,
+    CAUSES, DUPLICATES, ENABLE, Features, JOB_DETAILS, PARTITIONS, RUN_TIMES, TRANSACTIONS, WORKER,
 };
 use crate::engine::wire::{Codec, Form, Limits, Next};
 use alloc::boxed::Box;
@@ -138,7 +138,7 @@ impl Codec for LineCodec {
     }
 
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
-        encode_reply(out, reply);
+        encode::encode_for(out, reply, self.features);
     }
 
     fn encode_error(&self, out: &mut Vec<u8>, error: &RequestError, form: Option<&Form>) {
@@ -319,21 +319,21 @@ impl LineCodec {
             return Some(Next::Refused(no_quiet()));
         }
         if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
-            let offered = [DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS, RUN_TIMES, WORKER];
+            let offered = [DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS, RUN_TIMES, JOB_DETAILS, WORKER];
             let enabled = self.features.enable(&offered, rest.split(|byte| *byte == b' '));
             return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
         }
         if let Some(failed) = failed::read_with(verb, rest, self.features, self.limits) {
             return Some(failed.map_or_else(Next::Refused, |failed| {
-                let with_cause = self.features.causes;
-                Next::Script(failed.script(move |out, result| failed::write(out, result, with_cause)))
+                let features = self.features;
+                Next::Script(failed.script(move |out, result| failed::write(out, result, features)))
             }));
         }
         if let Some(query) = job_story::read(verb, rest) {
-            let with_cause = self.features.causes;
+            let features = self.features;
             let write = move |out: &mut Vec<u8>, result| match result {
-                Ok(reply) => encode_reply(out, &reply),
-                Err(error) => encode::error(out, &error, with_cause),
+                Ok(reply) => encode::encode_for(out, &reply, features),
+                Err(error) => encode::error(out, &error, features.causes),
             };
             return Some(query.map_or_else(Next::Refused, |query| Next::Script(query.script(write))));
         }

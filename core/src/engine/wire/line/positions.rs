@@ -15,11 +15,12 @@ enum Offsets {
     ManyAfterGroup,
 }
 
-const VERBS: [(&str, Offsets); 12] = [
+const VERBS: [(&str, Offsets); 13] = [
     ("CONFIRM", Offsets::ManyAfterGroup),
     ("CANCEL", Offsets::ManyAfterGroup),
     ("ACK", Offsets::OneAfterGroup),
     ("EXTEND", Offsets::OneAfterGroup),
+    ("BUSY", Offsets::OneAfterGroup),
     ("ABORT", Offsets::OneAfterGroup),
     ("REJECT", Offsets::OneAfterGroup),
     ("PROMOTE", Offsets::OneAfterGroup),

@@ -44,6 +44,7 @@ enum ExpectedBody {
     Batch {
         count: u32,
         has_attributes: bool,
+        id_text: Option<Vec<u8>>,
     },
 }
 
@@ -103,10 +104,11 @@ impl PendingPublish {
         let level = words.level()?;
         if is_batch(verb) {
             let count = count_of_batch(&mut words, bytes, limits)?;
-            let mut id = None;
+            let (mut id, mut id_text) = (None, None);
             if words.clone().next().is_some_and(|word| !word.eq_ignore_ascii_case(b"META")) {
                 let word = words.next().unwrap_or_default();
-                id = Some(words.id(word)?);
+                let read = words.id_with_text(word)?;
+                (id, id_text) = (Some(read.id), read.text);
             }
             let has_attributes = words.meta()?;
             words.end()?;
@@ -115,7 +117,7 @@ impl PendingPublish {
                 topic,
                 level,
                 id,
-                messages: ExpectedBody::Batch { count, has_attributes },
+                messages: ExpectedBody::Batch { count, has_attributes, id_text },
             });
         }
         words.next();
@@ -129,11 +131,11 @@ impl PendingPublish {
     pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestError> {
         let PendingPublish { verb, topic, level, id, messages } = self;
         let content = match messages {
-            ExpectedBody::One(ParsedAttributes { attributes, nulls, .. }) => {
-                Content::message(attributes, &nulls, body, id)
+            ExpectedBody::One(ParsedAttributes { attributes, nulls, id_text, .. }) => {
+                Content::with_id_text(attributes, &nulls, body, id, id_text.as_deref())
             }
-            ExpectedBody::Batch { count, has_attributes } => {
-                Content::Batch(batch(verb, &body, count, has_attributes, id, limits)?)
+            ExpectedBody::Batch { count, has_attributes, id_text } => {
+                Content::Batch(batch(verb, &body, count, has_attributes, id, id_text.as_deref(), limits)?)
             }
         };
         Ok(Publish { topic, level, id, content })
@@ -177,10 +179,11 @@ fn batch(
     count: u32,
     has_attributes: bool,
     id: Option<(u64, u32)>,
+    id_text: Option<&[u8]>,
     limits: &Limits,
 ) -> Result<Batch, RequestError> {
     let mut rest = body.reader();
-    let mut batch = Batch::with_capacity(body.len() + count as usize + 12);
+    let mut batch = Batch::with_capacity(body.len() + count as usize + 12 + id_text.map_or(0, |text| 3 + text.len()));
     for at in 1..=count {
         let cut_off = || verb.wrong(format_args!("message {at} of {count} does not end within the batch"));
         let mut described = ParsedAttributes::default();
@@ -194,7 +197,8 @@ fn batch(
             .map_err(|error| RequestError::new(error.kind, format!("message {at} of the batch: {}", error.sentence)))?;
         // The id belongs to the whole batch. It is stored with the first message.
         let head = described.attributes.head(id.filter(|_| at == 1));
-        batch.push_with_nulls(&head, &described.nulls, bytes, |out| {
+        let id_text = described.id_text.as_deref().or(id_text.filter(|_| at == 1));
+        batch.push_with_id_text(&head, &described.nulls, id_text, bytes, |out| {
             rest.read(bytes, |piece| out.extend_from_slice(piece));
         });
     }

@@ -1,12 +1,13 @@
 //! Reads the verbs whose requests are one line of words. To add one, add a row to [`VERBS`]. The verbs that publish are
 //! in [`publish`].
 
+use super::names::{self, Form};
 use super::quote::quoted;
-use super::words::{Verb, Words};
+use super::words::{Verb, Words, parse_number};
 use super::{failed, job_story, kafka_groups, kafka_transactions, kafka_users, publish, transaction};
 use crate::engine::api::{Claim, Level, Request, SeekTo, WaitingKind, command};
 use crate::engine::error::{Code, RequestError};
-use crate::engine::queue_settings::QueueSettings;
+use crate::engine::queue_settings::{QueueSettings, with_redis_lease};
 use crate::engine::settings::Settings;
 use crate::engine::wire::features::ENABLE;
 use alloc::boxed::Box;
@@ -23,7 +24,7 @@ const TOPICS_MAX: usize = 100;
 type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, Read); 45] = [
+static VERBS: [(Verb, Read); 48] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -57,7 +58,7 @@ static VERBS: [(Verb, Read); 45] = [
                 return Ok(command::ExtendQueue { topic, group, at }.into());
             }
             let change = words.queue_change()?;
-            let settings = (!change.is_empty()).then(|| Box::new(change.apply(QueueSettings::default())));
+            let settings = (!change.is_empty()).then(|| Box::new(with_redis_lease(change).apply(QueueSettings::NONE)));
             Ok(command::Open { topic, group, at, makes_topic: false, settings }.into())
         },
     ),
@@ -148,6 +149,15 @@ static VERBS: [(Verb, Read); 45] = [
             lease_ms: words.lease()?,
         }
         .into())
+    }),
+    (Verb { name: "BUSY", usage: "BUSY [@topic] <group> <offset> <ms> [ALL]" }, |words| {
+        let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);
+        let for_ms = words.number("the time in ms")?;
+        Ok(command::Busy { topic, group, offset, for_ms, fills_worker: words.flag("ALL")? }.into())
+    }),
+    (Verb { name: "DONE", usage: "DONE [@topic] <group> [<max messages>]" }, |words| {
+        let (topic, group) = (words.topic()?, words.group()?);
+        Ok(command::ListDone { topic, group, max: words.number_or("the number of messages", PENDING_MAX)? }.into())
     }),
     (Verb { name: "QUEUES", usage: "QUEUES [@topic]" }, |words| Ok(command::Queues { topic: words.topic()? }.into())),
     (
@@ -257,6 +267,19 @@ static VERBS: [(Verb, Read); 45] = [
     (Verb { name: "CONSUMER", usage: "CONSUMER <name>" }, |words| {
         Ok(command::Consumer { name: words.consumer()? }.into())
     }),
+    (Verb { name: "WORKER", usage: "WORKER [name=<name>] [token=<number>] [no-create]" }, |words| {
+        let (mut name, mut token, mut creates_queues) = (None, None, true);
+        while let Some(word) = words.next() {
+            let number = word.strip_prefix(b"token=").and_then(parse_number);
+            match word.strip_prefix(b"name=") {
+                Some(text) if name.is_none() => name = Some(names::consumer(text, Form::Escaped)?),
+                None if number.is_some() && token.is_none() => token = number,
+                None if word == b"no-create" => creates_queues = false,
+                _ => return Err(words.wrong(format_args!("{} is not expected here", quoted(word)))),
+            }
+        }
+        Ok(command::Worker { name, token, creates_queues }.into())
+    }),
     (Verb { name: "FORCE", usage: "FORCE [DURABLE|REPLICATED]" }, |words| {
         let level = words.level_if_any()?.unwrap_or(Level::Durable);
         if !level.definition().needs_force {
@@ -288,7 +311,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
         .chain([&transaction::VERB])
         .chain(VERBS.iter().map(|(verb, _)| verb))
         .chain(&failed::VERBS)
-        .chain([&job_story::VERB])
+        .chain(&job_story::VERBS)
         .chain(&kafka_groups::VERBS)
         .chain(&kafka_transactions::VERBS)
         .chain([&kafka_users::VERB])

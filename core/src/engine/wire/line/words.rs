@@ -68,6 +68,13 @@ pub(super) struct Words<'a> {
     pub(super) rest: &'a [u8],
 }
 
+/// What `id=` says.
+pub(super) struct PublishId {
+    pub(super) id: (u64, u32),
+    /// `None`: it is two numbers.
+    pub(super) text: Option<Vec<u8>>,
+}
+
 impl<'a> Words<'a> {
     pub(super) fn next(&mut self) -> Option<&'a [u8]> {
         let begin = self.rest.iter().position(|byte| *byte != b' ')?;
@@ -272,19 +279,25 @@ impl<'a> Words<'a> {
 
     /// Reads the id of a publish: `id=<producer>:<sequence>`, or `id=` and any other text.
     pub(super) fn id(&self, word: &[u8]) -> Result<(u64, u32), RequestError> {
+        Ok(self.id_with_text(word)?.id)
+    }
+
+    /// The same, with the text if it is one.
+    pub(super) fn id_with_text(&self, word: &[u8]) -> Result<PublishId, RequestError> {
         let is_numbers = |id: &[u8]| {
             let mut parts = id.split(|byte| *byte == b':');
             parts.clone().count() == 2 && parts.all(|part| part.iter().all(u8::is_ascii_digit))
         };
         if let Some(text) = word.strip_prefix(b"id=").filter(|id| !id.is_empty() && !is_numbers(id)) {
-            return Ok(id_of_text(&self.decoded(word, text)?));
+            let text = self.decoded(word, text)?;
+            return Ok(PublishId { id: id_of_text(&text), text: Some(text) });
         }
         let numbers = || {
             let id = word.strip_prefix(b"id=")?;
             let colon = memchr::memchr(b':', id)?;
             Some((parse_number(&id[..colon])?, u32::try_from(parse_number(&id[colon + 1..])?).ok()?))
         };
-        numbers().ok_or_else(|| {
+        numbers().map(|id| PublishId { id, text: None }).ok_or_else(|| {
             self.wrong(format_args!(
                 "{} is not id=<producer>:<sequence> with whole numbers, the sequence up to {}",
                 quoted(word),

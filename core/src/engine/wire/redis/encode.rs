@@ -171,6 +171,8 @@ impl Dialect {
             Reply::Queues(_)
             | Reply::Pending(_)
             | Reply::JobSteps(_)
+            | Reply::DoneJobs(_)
+            | Reply::IdTexts(_)
             | Reply::Searched(_)
             | Reply::Waiting(_)
             | Reply::Consumers(_)
