@@ -28,6 +28,7 @@ mod idle_files;
 mod import_kcat;
 mod inputs;
 mod job_commands;
+mod job_defaults;
 mod kafka_sign_in;
 mod kept_directories;
 mod like_redis;

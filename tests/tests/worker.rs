@@ -1,5 +1,6 @@
 //! Jobs in the Rust library, with the real broker: the worker, and the code of docs/rust.md.
 
+mod defaults;
 mod partitions;
 mod results;
 

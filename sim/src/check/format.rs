@@ -12,6 +12,7 @@ use plimsoll_core::engine::format::layout;
 pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
     access_is_listed(name, disk, durable)?;
     batches_are_listed(name, disk, durable)?;
+    id_texts_are_listed(name, disk, durable)?;
     is_listed(name, disk, durable, "\"kafka-transactions\"", |frame| frame.transaction().is_some())
 }
 
@@ -23,6 +24,12 @@ pub(crate) fn batches_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> 
 /// The same for batches with gaps. Only the rename of a segment brings them.
 pub(crate) fn gaps_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
     is_listed(name, disk, durable, "\"gapped-batches\"", |frame| frame.kind.is_batch() && frame.removed_offsets() > 0)
+}
+
+/// The same for the texts of ids.
+pub(crate) fn id_texts_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
+    let has_one = |frame: &Frame<'_>| frame.messages().is_some_and(|mut all| all.any(|(_, it)| it.id_text().is_some()));
+    is_listed(name, disk, durable, "\"id-texts\"", has_one)
 }
 
 /// The same for ACLs and credentials. An older release would take their log for a topic, and serve its verifiers.

@@ -36,7 +36,8 @@ pub(super) fn delivered(history: &mut History, sent: &OpenRequest, op: QueueOp, 
     if let (QueueOp::Reserve { lease_ms, .. }, false) = (op, sent.is_contested) {
         let after = |ms: u64| sent.at_ns + ms * 1_000_000;
         let deadline_ns = history.timeouts_ms.get(&job.queue).map_or(u64::MAX, |timeout_ms| after(*timeout_ms));
-        let lease = Lease { client: sent.client, granted, until_ns: after(lease_ms).min(deadline_ns), deadline_ns };
+        let until_ns = after(lease_ms).min(deadline_ns);
+        let lease = Lease { client: sent.client, granted, until_ns, deadline_ns, spans_restart: false };
         known.leases.insert((job.queue, job.offset), lease);
     }
     let entry = known.entries[&job.offset];
@@ -156,8 +157,30 @@ fn delivery_limit(history: &History, Job { log, queue, .. }: Job, disk: &SimDisk
 pub(super) fn lease(history: &History, Job { log, queue, offset }: Job, since: Moment) -> Option<Lease> {
     let known = &history.logs[log];
     let lease = known.leases.get(&(queue, offset)).filter(|it| it.granted < since && it.until_ns > history.now_ns)?;
+    if lease.spans_restart {
+        // Whatever can lose the record of a delivery loses its lease too.
+        let is_lost = history.excuses.covering(Excuse::LostDeliveryCount, lease.granted).is_some();
+        history.excuses.must_check("P15", Excuse::LostLease.when(is_lost)).then_some(())?;
+    }
     let may_run_again = known.may_be_reset(queue) && known.cells.may_be(Cell::Done(queue, offset), YES, lease.granted);
     (!may_run_again).then_some(*lease)
+}
+
+/// The broker ends, and this client has asked that its leases outlast that.
+pub(crate) fn leases_last(history: &mut History, client: usize) {
+    for lease in history.logs.iter_mut().flat_map(|log| log.leases.values_mut()) {
+        lease.spans_restart |= lease.client == client;
+    }
+}
+
+/// The jobs that a client may still have from an earlier process.
+pub(crate) fn lasting_jobs(history: &History, client: usize) -> BTreeSet<(usize, Queue, u64)> {
+    let mut jobs = BTreeSet::new();
+    for (log, known) in history.logs.iter().enumerate() {
+        let own = known.leases.iter().filter(|(_, lease)| lease.client == client && lease.spans_restart);
+        jobs.extend(own.map(|((queue, offset), _)| (log, *queue, *offset)));
+    }
+    jobs
 }
 
 /// Whether a client certainly has a job, which nothing has removed or finished.

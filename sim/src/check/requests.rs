@@ -93,11 +93,11 @@ pub(crate) fn interrupted(history: &mut History, moment: Moment) {
     }
 }
 
-/// A client has lost its connection, and with it its leases and its place in the ordered group.
+/// A client has lost its connection, and with it the leases from this process and its place in the ordered group.
 pub(crate) fn disconnected(history: &mut History, client: usize) {
     let now = history.tick();
     for log in &mut history.logs {
-        log.leases.retain(|_, lease| lease.client != client);
+        log.leases.retain(|_, lease| lease.client != client || lease.spans_restart);
         log.group_users.entry(client).and_modify(|until| *until = now.min(*until));
         log.fetched.remove(&client);
         log.batch_to_retry.remove(&client);

@@ -102,10 +102,11 @@ impl Client {
         }
     }
 
-    pub(crate) fn disconnected(&mut self) {
+    /// It goes on working on those of its jobs that are `lasting`.
+    pub(crate) fn disconnected(&mut self, lasting: &BTreeSet<(usize, Queue, u64)>) {
         self.connection = None;
         self.session = FetchSession::default();
-        self.consumer.held.clear();
+        self.consumer.held.retain(|job| lasting.contains(job));
         self.consumer.share_sessions.clear();
         self.consumer.positions.retain(|(group, _), _| *group != Group::Ordered);
         for stream in self.producer.streams.values_mut() {

@@ -54,6 +54,8 @@ pub(crate) const REDIS: usize = 1;
 pub(crate) const KAFKA: usize = 2;
 /// The Kafka clients that have rights.
 pub(crate) const ALL_KAFKA: [usize; 3] = [KAFKA, 5, 6];
+/// The clients that can ask that their leases outlast a restart.
+pub(crate) const WORKERS: [usize; 3] = [LINE, 3, 11];
 /// The first client that names whole topics.
 pub(crate) const TOPICS: usize = 10;
 

@@ -49,6 +49,7 @@ impl Actor<'_> {
             let numbers = PublishId::Numbers { producer: 7, sequence: batch as i32 };
             self.history.batches[batch].id =
                 Some(if self.dice.percent("text", 50) { PublishId::Text } else { numbers });
+            self.history.has_id_texts |= self.history.batches[batch].id == Some(PublishId::Text);
             self.client.producer.streams.entry(log).or_default().batches.push(batch);
             batch
         };

@@ -259,12 +259,18 @@ impl World {
     /// See `check/format.rs`.
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
         let has_transactions = !self.history.kafka.all.is_empty();
-        if (self.history.has_compression || has_transactions || self.history.access.is_used)
+        if (self.history.has_compression
+            || has_transactions
+            || self.history.access.is_used
+            || self.history.has_id_texts)
             && self.history.excuses.must_check("P1", self.damaged_format())
         {
             let check = |name: &str, disk: &SimDisk, durable: Layer| {
                 if has_transactions {
                     return format::features_are_listed(name, disk, durable);
+                }
+                if self.history.has_id_texts {
+                    format::id_texts_are_listed(name, disk, durable)?;
                 }
                 if self.history.access.is_used {
                     format::access_is_listed(name, disk, durable)?;

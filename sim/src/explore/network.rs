@@ -1,8 +1,9 @@
 //! Carries requests to the broker, and its replies to the checkers and the clients.
 
 use super::state::{Flow, MILLIS, World, fail};
-use crate::check::order;
 use crate::check::requests::{self, Disks};
+use crate::check::{order, queues};
+use crate::clients::WORKERS;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Operation, Outcome, SESSION_MS};
@@ -90,7 +91,10 @@ impl World {
         let client = &mut self.clients[number];
         let user = self.machine.config.users.as_ref().map(|_| if client.has_rights { "worker" } else { "guest" });
         let connection = self.machine.connect_as(Identity::Unknown);
-        let greeting = client.codec.greeting(user);
+        let mut greeting = client.codec.greeting(user);
+        if self.history.has_lasting_leases && WORKERS.contains(&number) {
+            greeting.extend(format!("WORKER token={number}\n").bytes());
+        }
         let has_scram = |user: &&str| self.machine.config.users.as_ref().is_some_and(|users| users.has_scram(user));
         if let Some(user) = user.filter(has_scram).filter(|_| client.codec.protocol() == Feature::Kafka) {
             if scram::sign_in(&mut self.machine, connection, user, scram::PASSWORD).is_err() {
@@ -111,8 +115,13 @@ impl World {
         for moment in std::mem::take(&mut client.open) {
             requests::interrupted(&mut self.history, moment);
         }
+        let is_closed_by_stop = self.history.process.is_stopping && self.machine.received(connection).is_none();
+        let is_worker = self.history.has_lasting_leases && WORKERS.contains(&number);
+        if is_worker && (!self.machine.is_running() || is_closed_by_stop) {
+            queues::leases_last(&mut self.history, number);
+        }
         requests::disconnected(&mut self.history, number);
-        client.disconnected();
+        client.disconnected(&queues::lasting_jobs(&self.history, number));
         self.machine.disconnect(connection);
     }
 

@@ -20,7 +20,8 @@ impl World {
         self.lost_reply_is_repeated()?;
         self.queue_keeps_its_beginning(operator)?;
         self.hung_job_times_out()?;
-        self.promotion_is_durable()
+        self.promotion_is_durable()?;
+        self.worker_is_spared()
     }
 
     /// The topic `own` keeps everything, and the history does not know it.
@@ -126,6 +127,28 @@ impl World {
         self.must_answer("P15", worker, "CONFIRM @own late 2", "ERR NOT_RESERVED")?;
         self.must_answer("P15", worker, "JOB @own 2", "JOB offset=2 partition=0 queue=late state=ready")?;
         self.must_answer("P15", worker, "CANCEL @own late 2", "CANCELLED 1")
+    }
+
+    fn worker_is_spared(&mut self) -> Flow {
+        let [hung, slot, other] = [(1, 1), (1, 2), (2, 3)].map(|(worker, token)| {
+            let connection = self.machine.connect();
+            self.machine.send(connection, &format!("ENABLE worker={worker}\nWORKER token={token} no-create\n"));
+            self.machine.take_replies(connection);
+            connection
+        });
+        self.must_answer("P15", hung, "RESERVE @own spared 1 0 500", "ERR NO_GROUP")?;
+        self.must_answer("P3", hung, "OPEN @own spared end", "OPENED")?;
+        self.must_answer("P3", hung, "PUB @own DURABLE hangs", "OK 4")?;
+        self.must_answer("P6", hung, "RESERVE @own spared 1 0 500", "MSG 4 hangs")?;
+        self.must_answer("P15", slot, "CONFIRM @own spared 4", "ERR NOT_RESERVED")?;
+        self.wait(600)?;
+        self.must_answer("P15", slot, "RESERVE @own spared 1 0 500", "END 0")?;
+        self.must_answer("P15", hung, "BUSY @own spared 4 60000", "OK")?;
+        self.must_answer("P6", other, "RESERVE @own spared 1 0 500", "MSG 4 hangs")?;
+        self.must_answer("P15", other, "ABORT @own spared 4 0", "ABORTED")?;
+        self.must_answer("P15", slot, "RESERVE @own spared 1 0 500", "END 0")?;
+        self.must_answer("P15", hung, "BUSY @own spared 4 0", "OK")?;
+        self.must_answer("P6", slot, "RESERVE @own spared 1 0 500", "MSG 4 hangs")
     }
 
     fn promotion_is_durable(&mut self) -> Flow {

@@ -9,7 +9,7 @@ use crate::clients::{self, client::Client};
 use crate::dice::Dice;
 use crate::disk::{EffectKind, Seeded, SimDisk};
 use crate::excuse::Excuse;
-use crate::feature::Hazard;
+use crate::feature::{Feature, Hazard};
 use crate::history::History;
 use crate::history::call::{Moment, Outcome};
 use crate::machine::{Machine, Reach, SimLink, Store};
@@ -247,6 +247,8 @@ impl World {
         history.has_store = plan.has_store;
         (history.topics, history.padding_bytes) = (plan.draw_topics(&mut dice), config.pad_forces.into());
         history.has_total_capacity = config.total_capacity_bytes > 0;
+        let has_queues = plan.with(Feature::Jobs, 1) + plan.with(Feature::Queues, 1) > 0;
+        history.has_lasting_leases = dice.percent_aside("leases outlast a restart", if has_queues { 50 } else { 0 });
         history.xadd_replicated = config.xadd_replicated;
         let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
         machine.mutant = mutant.and_then(Mutant::of_copies);

@@ -83,6 +83,8 @@ pub(crate) struct Lease {
     pub(crate) until_ns: u64,
     /// When the queue's timeout may end it, however often it is renewed.
     pub(crate) deadline_ns: u64,
+    /// The process that has granted it has ended, and its client has asked that leases outlast that.
+    pub(crate) spans_restart: bool,
 }
 
 /// What the replies have said about the deliveries of a job.

@@ -80,6 +80,10 @@ pub(crate) struct History {
     pub(crate) set_back_ms: i64,
     /// A producer has made a compressed batch.
     pub(crate) has_compression: bool,
+    /// A producer has made a batch whose id is a text.
+    pub(crate) has_id_texts: bool,
+    /// Some clients ask that their leases outlast a restart.
+    pub(crate) has_lasting_leases: bool,
     /// The last moment at which the broker may have taken the disk for full.
     pub(crate) last_full: Option<Moment>,
     pub(crate) excuses: excuses::Excuses,

@@ -124,7 +124,7 @@ fn the_page_finds_a_job_and_runs_it_now() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);
     let _worker = shop(broker.address());
-    let mut browser = Browser::open(&format!("http://{page}/#groups"), 1400);
+    let mut browser = Browser::open(&format!("http://{page}/#queues"), 1400);
     browser.wait_for("document.querySelector('main a.pill')?.textContent === '1'");
     browser.picture("queues");
     browser.fill("Job", "anna");
@@ -143,7 +143,7 @@ fn the_page_finds_a_job_and_runs_it_now() {
     browser.value("location.hash = '#queue/orders/bill/running'");
     browser.wait_for_text("running for");
     browser.wait_for_text("timeout 10 min");
-    browser.wait_for("document.querySelectorAll('.charts .line').length === 4");
+    browser.wait_for("document.querySelectorAll('.charts .line').length === 5");
     browser.wait_for("[...document.querySelectorAll('table')].at(-1).innerText.includes('127.0.0.1')");
     browser.picture("running");
     fits(&mut browser);
@@ -155,6 +155,76 @@ fn the_page_finds_a_job_and_runs_it_now() {
     browser.click("Retry all found");
     browser.click("Retry 1");
     browser.wait_for_text("1 job is retried.");
+    assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+}
+
+#[test]
+fn the_page_shows_done_jobs_workers_and_what_keeps_going_wrong() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    let _worker = shop(broker.address());
+    let [mut first, mut second] = [1, 2].map(|token| {
+        let mut slot = Connection::open(broker.address());
+        assert_eq!(slot.ask("ENABLE worker=7"), "ENABLED worker");
+        assert_eq!(slot.ask(&format!("WORKER name=web-1:4711 token={token}")), "OK");
+        assert_eq!(slot.ask("RESERVE @orders bill 1 0 60000"), "END 0");
+        slot
+    });
+    let long = json!({"lines": (0..30).map(|line| json!({"article": line, "count": 1})).collect::<Value>()}).to_string();
+    for (offset, value) in [(3, long.as_str()), (4, "\0\u{1}a binary value of some length"), (5, "spins")] {
+        let published = first.ask(&format!("PUBN @orders DURABLE {} id=order-{offset}\n{value}", value.len()));
+        assert_eq!(published, format!("OK {offset} DURABLE"));
+    }
+    for offset in [3, 4].into_iter().chain([5; 10]) {
+        first.send("RESERVE @orders bill 1 5000 60000\n");
+        while first.line() != "END 1" {}
+        let verb = if offset == 5 { "ABORT" } else { "CONFIRM" };
+        assert!(first.ask(&format!("{verb} @orders bill {offset}")).starts_with(verb));
+    }
+    assert_eq!(second.ask("BUSY @orders bill 5 60000 ALL"), "OK");
+    first.send("QUIET PUB ACCEPTED x\n".repeat(10_000) + "FORCE\n");
+    assert_eq!(first.line(), "FORCED DURABLE");
+    for offsets in Vec::from_iter((0..10_000).map(|offset| offset.to_string())).chunks(500) {
+        first.send("RESERVE sweep 500 0 60000\n");
+        while first.line() != "END 500" {}
+        assert_eq!(first.ask(&format!("CONFIRM sweep {}", offsets.join(" "))), "CONFIRMED 500");
+    }
+
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    for problem in ["Keeps failing", "Stuck worker", "10,000 finished jobs", "retain-consumed"] {
+        browser.wait_for_text(problem);
+    }
+    browser.picture("job-problems");
+    browser.value("document.getElementById('to-queues').click()");
+    browser.wait_for_text("Done/s");
+    browser.wait_for_text("10,000");
+    browser.picture("queue-list");
+    fits(&mut browser);
+
+    browser.value("location.hash = '#queue/orders/bill/done'");
+    browser.wait_for_text("order-3");
+    browser.wait_for("[...document.querySelectorAll('table')].at(-1).innerText.split('web-1:4711').length === 2");
+    browser.wait_for_text("every slot");
+    browser.picture("done");
+    browser.wait_for("document.querySelectorAll('.collapsed').length === 1");
+    browser.click("Expand");
+    browser.wait_for("document.querySelectorAll('.collapsed').length === 0");
+    browser.look(360, false);
+    browser.value("location.hash = '#job/orders/order-4'");
+    browser.wait_for_text("on web-1:4711");
+    browser.wait_for("[...document.querySelectorAll('.hex')].some((hex) => hex.scrollWidth <= hex.clientWidth)");
+    browser.picture("done-job");
+
+    for (job, button, question, state) in [
+        ("order-158", "Take away", Some("Take away"), "ready"),
+        ("order-158", "Cancel", Some("Cancel the job"), "cancelled"),
+        ("order-157", "Retry", None, "retried as 0:6"),
+    ] {
+        browser.value(&format!("location.hash = '#job/orders/{job}'"));
+        browser.click(button);
+        question.into_iter().for_each(|yes| browser.click(yes));
+        browser.wait_for_text(state);
+    }
     assert!(browser.errors().is_empty(), "{:?}", browser.errors());
 }
 

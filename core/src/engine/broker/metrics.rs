@@ -306,9 +306,10 @@ struct OfTopic {
     delivered: u64,
     queues: u64,
     below_replicated: u64,
+    keeps_everything: bool,
 }
 
-static TOPIC: [MetricRow<OfTopic>; 21] = [
+static TOPIC: [MetricRow<OfTopic>; 22] = [
     row("start_offset", Gauge, "Offset of the first message that is still there", |of| number(of.status.start)),
     row("durable_offset", Gauge, "All messages below this offset are durable", |of| {
         number(of.status.marks[Level::Durable])
@@ -336,6 +337,9 @@ static TOPIC: [MetricRow<OfTopic>; 21] = [
         Value::Number(Decimal::ms(of.created_ms))
     }),
     row("bytes", Gauge, "Size of the log", |of| number(of.status.bytes)),
+    row("keeps_everything", Gauge, "1 if neither retention nor compaction removes its messages, else 0", |of| {
+        number(u64::from(of.keeps_everything))
+    }),
     row("segments", Gauge, "Files that hold the messages", |of| number(of.status.segments)),
     row("groups", Gauge, "Ordered groups", |of| number(of.status.groups)),
     row("queues", Gauge, "Work queues", |of| number(of.queues)),
@@ -494,6 +498,7 @@ impl MetricCollector {
             delivered: partition.delivered(),
             queues: queues.len() as u64,
             below_replicated: partition.publishes_below_replicated(),
+            keeps_everything: partition.log().has_no_retention() && partition.compaction().is_none(),
         };
         self.add(&TOPIC_SCOPE, &[name], &TOPIC, &whole);
         let (log, (groups, left_out)) = (partition.log(), partition.measured_groups(cx));

@@ -162,6 +162,13 @@ impl LogHandle {
         self.borrow().rules.retain_consumed
     }
 
+    /// Whether retention never removes a message.
+    pub(crate) fn has_no_retention(&self) -> bool {
+        let rules = &self.borrow().rules;
+        let makes_room = rules.drops_oldest && rules.capacity_bytes.is_some();
+        rules.retain_ms.is_none() && rules.retain_bytes.is_none() && !rules.retain_consumed && !makes_room
+    }
+
     /// Whether `retain-consumed` waits for a consumer that has acknowledged everything below `position`: it has
     /// messages left, and no other consumer is further behind.
     pub(crate) fn is_retention_held_at(&self, position: u64) -> bool {

@@ -23,7 +23,7 @@ from ._errors import (
     Reject,
     Unpublished,
 )
-from ._jobs import JobStep, Pending, Waiting
+from ._jobs import DoneJob, JobStep, Pending, Waiting
 from ._kafka_transactions import KafkaTransaction, KafkaTransactionPartition
 from ._position import Position
 from ._protocol import Gap, Level, Message, Publication, Published
@@ -40,6 +40,7 @@ __all__ = [
     "Committed",
     "ConnectionLost",
     "Diverged",
+    "DoneJob",
     "Gap",
     "JobStep",
     "KafkaTransaction",

@@ -7,16 +7,18 @@ from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
+from . import _job_ids as job_ids
 from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
 from ._base import BaseClient
-from ._jobs import Job, JobName, JobStep, Page, Pending, Selection, Waiting, cancel, discard, retry
+from ._jobs import DoneJob, Job, JobName, JobStep, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import AsyncOutcomes
 from ._position import Location, Position
 from ._protocol import Delay, Gap, Headers, Id, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
 from ._requests import Lease, Offsets, Setting
+from ._steps import Steps
 from ._transaction import Committed, Transaction, commit
 from ._transports import TaskDriver
 from ._unread import Run
@@ -195,9 +197,11 @@ class AsyncClient(BaseClient[TaskDriver]):
         """As `Client.reject`."""
         return await self._ask(requests.reject(topic, queue, offset, reason))
 
-    async def promote(self, queue: str, offset: Location, *, topic: str | None = None) -> bool:
+    async def promote(
+        self, queue: str, offset: Location | None = None, *, topic: str | None = None, id: Id | None = None
+    ) -> bool:
         """As `Client.promote`."""
-        return await self._ask(requests.promote(topic, queue, offset))
+        return await self._driver.run(job_ids.promote(self._engine, topic, queue, offset, id))
 
     async def job(
         self,
@@ -237,25 +241,29 @@ class AsyncClient(BaseClient[TaskDriver]):
     ) -> list[Waiting]:
         """As `Client.scheduled`."""
         page = Page(first, after, max)
-        return await self._driver.run(partitions.waiting(self._engine, topic, queue, "scheduled", page))
+        return await self._with_ids(topic, partitions.waiting(self._engine, topic, queue, "scheduled", page))
 
     async def due(
         self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Waiting | None = None
     ) -> list[Waiting]:
         """As `Client.due`."""
         page = Page(first, after, max)
-        return await self._driver.run(partitions.waiting(self._engine, topic, queue, "due", page))
+        return await self._with_ids(topic, partitions.waiting(self._engine, topic, queue, "due", page))
 
     async def pending(
         self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Pending | None = None
     ) -> list[Pending]:
         """As `Client.pending`."""
         page = Page(first, after, max)
-        return await self._driver.run(partitions.pending(self._engine, topic, queue, page))
+        return await self._with_ids(topic, partitions.pending(self._engine, topic, queue, page))
 
-    async def cancel(self, queue: str, *offsets: Location, topic: str | None = None) -> int:
+    async def done(self, queue: str, *, topic: str | None = None, max: int = 100) -> list[DoneJob]:
+        """As `Client.done`."""
+        return await self._driver.run(job_ids.done(self._engine, topic, queue, max))
+
+    async def cancel(self, queue: str, *offsets: Location, topic: str | None = None, id: Id | None = None) -> int:
         """As `Client.cancel`."""
-        return sum(await self._driver.run(self._engine.ask_each(cancel(topic, queue, offsets))))
+        return await self._driver.run(job_ids.cancel(self._engine, topic, queue, offsets, id))
 
     async def failed(
         self,
@@ -281,9 +289,11 @@ class AsyncClient(BaseClient[TaskDriver]):
         offsets: Iterable[int] | None = None,
         key: Text | None = None,
         text: Text | None = None,
+        id: Id | None = None,
     ) -> int:
         """As `Client.retry`."""
-        return await self._ask(retry(topic, queue, Selection(jobs, offsets, key, text), self._options.partitions))
+        selection = Selection(jobs, offsets, key, text)
+        return await self._driver.run(job_ids.settle(self._engine, "RETRY", topic, queue, selection, id))
 
     async def discard(
         self,
@@ -294,9 +304,11 @@ class AsyncClient(BaseClient[TaskDriver]):
         offsets: Iterable[int] | None = None,
         key: Text | None = None,
         text: Text | None = None,
+        id: Id | None = None,
     ) -> int:
         """As `Client.discard`."""
-        return await self._ask(discard(topic, queue, Selection(jobs, offsets, key, text), self._options.partitions))
+        selection = Selection(jobs, offsets, key, text)
+        return await self._driver.run(job_ids.settle(self._engine, "DROP", topic, queue, selection, id))
 
     async def create(self, topic: str, **settings: Setting) -> None:
         """Creates a topic. A setting is written with `_`: `retain_ms=3_600_000`."""
@@ -356,6 +368,9 @@ class AsyncClient(BaseClient[TaskDriver]):
     async def ping(self) -> None:
         """Checks that the broker answers."""
         return await self._ask(requests.ping())
+
+    async def _with_ids(self, topic: str | None, listing: Steps[list[job_ids.Entry]]) -> list[job_ids.Entry]:
+        return await self._driver.run(job_ids.with_ids(self._engine, topic, listing))
 
     async def _positions(self, topic: str | None, request: Request[Offsets]) -> list[Position]:
         return await self._driver.run(partitions.positions(self._engine, topic, request))

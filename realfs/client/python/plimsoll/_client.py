@@ -7,17 +7,19 @@ from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
+from . import _job_ids as job_ids
 from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
 from ._base import BaseClient
-from ._jobs import Job, JobName, JobStep, Page, Pending, Selection, Waiting, cancel, discard, retry
+from ._jobs import DoneJob, Job, JobName, JobStep, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import Outcomes
 from ._position import Location, Position
 from ._protocol import Delay, Gap, Headers, Id, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
 from ._requests import Lease, Offsets, Setting
 from ._sockets import ThreadDriver
+from ._steps import Steps
 from ._transaction import Committed, Transaction, commit
 from ._unread import Run
 from ._window import Window, encode_all, is_in_memory
@@ -273,9 +275,14 @@ class Client(BaseClient[ThreadDriver]):
         """Makes a reserved message a dead letter at once, without retries. That survives a power loss."""
         return self._ask(requests.reject(topic, queue, offset, reason))
 
-    def promote(self, queue: str, offset: Location, *, topic: str | None = None) -> bool:
-        """Lets a job run now that is scheduled, or waits for a retry. `False`: it did not wait for a time."""
-        return self._ask(requests.promote(topic, queue, offset))
+    def promote(
+        self, queue: str, offset: Location | None = None, *, topic: str | None = None, id: Id | None = None
+    ) -> bool:
+        """Lets a job run now that is scheduled, or waits for a retry. `False`: it did not wait for a time.
+
+        Name it as for `cancel`.
+        """
+        return self._driver.run(job_ids.promote(self._engine, topic, queue, offset, id))
 
     def job(
         self,
@@ -325,28 +332,33 @@ class Client(BaseClient[ThreadDriver]):
         Pass the last one as `after` until the list is empty. In a single partition you can begin at offset `first`.
         """
         page = Page(first, after, max)
-        return self._driver.run(partitions.waiting(self._engine, topic, queue, "scheduled", page))
+        return self._with_ids(topic, partitions.waiting(self._engine, topic, queue, "scheduled", page))
 
     def due(
         self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Waiting | None = None
     ) -> list[Waiting]:
         """As `scheduled`, for the messages that are due and were never delivered."""
         page = Page(first, after, max)
-        return self._driver.run(partitions.waiting(self._engine, topic, queue, "due", page))
+        return self._with_ids(topic, partitions.waiting(self._engine, topic, queue, "due", page))
 
     def pending(
         self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Pending | None = None
     ) -> list[Pending]:
         """As `scheduled`, for the messages that were delivered and are not confirmed."""
         page = Page(first, after, max)
-        return self._driver.run(partitions.pending(self._engine, topic, queue, page))
+        return self._with_ids(topic, partitions.pending(self._engine, topic, queue, page))
 
-    def cancel(self, queue: str, *offsets: Location, topic: str | None = None) -> int:
+    def done(self, queue: str, *, topic: str | None = None, max: int = 100) -> list[DoneJob]:
+        """The latest jobs that a work queue has confirmed, the newest first. The broker forgets them at a restart."""
+        return self._driver.run(job_ids.done(self._engine, topic, queue, max))
+
+    def cancel(self, queue: str, *offsets: Location, topic: str | None = None, id: Id | None = None) -> int:
         """Takes jobs that no consumer has out of a work queue. Returns how many of them were still waiting.
 
-        Pass what `publish` has returned, or its `position`.
+        Pass what `publish` has returned, its `position`, or its `id`. For an id that the topic no longer remembers, the
+        broker reads the topic.
         """
-        return sum(self._driver.run(self._engine.ask_each(cancel(topic, queue, offsets))))
+        return self._driver.run(job_ids.cancel(self._engine, topic, queue, offsets, id))
 
     def failed(
         self,
@@ -376,13 +388,16 @@ class Client(BaseClient[ThreadDriver]):
         offsets: Iterable[int] | None = None,
         key: Text | None = None,
         text: Text | None = None,
+        id: Id | None = None,
     ) -> int:
         """Gives the dead letters that `failed` lists back, each to its own work queue alone. Returns their number.
 
         `jobs` selects some: letters, positions of jobs, or results of `publish`. A client without `partitions=True`
-        passes the `offsets` of letters instead. A retry has a new position. After `ConnectionLost`, call this again.
+        passes the `offsets` of letters instead. `id` selects the job that was published with it. A retry has a new
+        position. After `ConnectionLost`, call this again.
         """
-        return self._ask(retry(topic, queue, Selection(jobs, offsets, key, text), self._options.partitions))
+        selection = Selection(jobs, offsets, key, text)
+        return self._driver.run(job_ids.settle(self._engine, "RETRY", topic, queue, selection, id))
 
     def discard(
         self,
@@ -393,9 +408,11 @@ class Client(BaseClient[ThreadDriver]):
         offsets: Iterable[int] | None = None,
         key: Text | None = None,
         text: Text | None = None,
+        id: Id | None = None,
     ) -> int:
         """As `retry`, but gives the dead letters up."""
-        return self._ask(discard(topic, queue, Selection(jobs, offsets, key, text), self._options.partitions))
+        selection = Selection(jobs, offsets, key, text)
+        return self._driver.run(job_ids.settle(self._engine, "DROP", topic, queue, selection, id))
 
     def create(self, topic: str, **settings: Setting) -> None:
         """Creates a topic. A setting is written with `_`: `retain_ms=3_600_000`."""
@@ -464,6 +481,9 @@ class Client(BaseClient[ThreadDriver]):
     def ping(self) -> None:
         """Checks that the broker answers."""
         return self._ask(requests.ping())
+
+    def _with_ids(self, topic: str | None, listing: Steps[list[job_ids.Entry]]) -> list[job_ids.Entry]:
+        return self._driver.run(job_ids.with_ids(self._engine, topic, listing))
 
     def _positions(self, topic: str | None, request: Request[Offsets]) -> list[Position]:
         return self._driver.run(partitions.positions(self._engine, topic, request))

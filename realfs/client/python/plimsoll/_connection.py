@@ -41,6 +41,17 @@ class Address:
 
 
 @dataclass(frozen=True)
+class WorkerSlot:
+    """How the connection of a worker introduces itself."""
+
+    worker: int
+    """The number that all connections of one worker share."""
+    name: str
+    token: int
+    """After a restart of the broker, a connection with this number gets the slot's leases back."""
+
+
+@dataclass(frozen=True)
 class Options:
     """The options of a client. `Client` explains them."""
 
@@ -54,8 +65,7 @@ class Options:
     tls: ssl.SSLContext | None
     strict_level: bool
     partitions: bool = False
-    worker: int | None = None
-    """The number that all connections of one worker share."""
+    slot: WorkerSlot | None = None
 
     def addresses(self) -> list[Address]:
         texts = _split(self.address) if isinstance(self.address, str) else list(self.address)

@@ -89,8 +89,11 @@ class Connector:
         return link, (yield from _or_close(link, requests.is_healthy(), timeout))
 
     def _open(self, address: Address, timeout: float) -> Steps[Link]:
-        features = requests.enable_features(self.options.partitions, self.options.worker)
+        slot = self.options.slot
+        features = requests.enable_features(self.options.partitions, None if slot is None else slot.worker)
         introduction = [*self.options.introduction(), features]
+        if slot is not None:
+            introduction.append(requests.introduce_worker(slot.name, slot.token))
         link: Link = yield Open(address, timeout)
         for request in introduction:
             yield from _or_close(link, request, timeout)

@@ -12,6 +12,7 @@ from ._position import Located, Location, Log, Position, by_log
 from ._protocol import Buffer, Id, Message, Request, Text, ask, ask_list, ask_messages, fields, id_words
 
 Job = Union[Position, Located]
+SETTLED = {"RETRY": "RETRIED ", "DROP": "DROPPED "}
 
 
 @dataclass(frozen=True)
@@ -26,6 +27,8 @@ class Waiting(Located):
     partition: int | None = field(default=None, repr=False)
     """As in `Published`."""
     _log: str | None = field(default=None, repr=False, compare=False)
+    id_text: str | None = field(default=None, repr=False, compare=False)
+    """As in `Message`."""
 
     def _locate(self) -> tuple[Log, int]:
         return Log(self.partition, self._log), self.offset
@@ -50,6 +53,29 @@ class Pending(Located):
     partition: int | None = field(default=None, repr=False)
     """As in `Published`."""
     _log: str | None = field(default=None, repr=False, compare=False)
+    id_text: str | None = field(default=None, repr=False, compare=False)
+    """As in `Message`."""
+
+    def _locate(self) -> tuple[Log, int]:
+        return Log(self.partition, self._log), self.offset
+
+
+@dataclass(frozen=True)
+class DoneJob(Located):
+    """A job that was confirmed lately."""
+
+    offset: int
+    at_ms: int
+    """When it was confirmed, in milliseconds since 1970."""
+    deliveries: int
+    ran_ms: int | None
+    """How long its last delivery took. `None`: a restart came between, or nobody had its lease."""
+    worker: str | None
+    partition: int | None = None
+    """As in `Published`."""
+    id_text: str | None = None
+    """As in `Message`."""
+    _log: str | None = field(default=None, repr=False, compare=False)
 
     def _locate(self) -> tuple[Log, int]:
         return Log(self.partition, self._log), self.offset
@@ -68,10 +94,10 @@ class JobStep:
     time_ms: int | None
     """When it was published, in milliseconds since 1970. `None`: it is no longer in the log."""
     at_ms: int | None
-    """When it is due if it is scheduled, or when it has failed."""
+    """When it is due if it is scheduled, or when it has failed or was done."""
     deliveries: int | None
     worker: str | None
-    """If it is running: the address or the name of the consumer."""
+    """If it is running, or among the latest that are done: the address or the name of the consumer."""
     running_ms: int | None
     is_slow: bool
     """It has run far longer than the other jobs of its queue."""
@@ -86,6 +112,10 @@ class JobStep:
     """The position of its retry, while the topic remembers that."""
     behind: Position | None = None
     """If it is blocked by its key: the job that must be finished first."""
+    id_text: str | None = field(default=None, compare=False)
+    """As in `Message`."""
+    ran_ms: int | None = field(default=None, compare=False)
+    """If it is among the latest that are done: how long its last delivery took."""
 
 
 class FailedJob(Message):
@@ -131,6 +161,18 @@ def waiting(topic: str | None, queue: str, kind: str, first: int, max: int) -> R
 
 def pending(topic: str | None, queue: str, first: int, max: int) -> Request[list[Pending]]:
     return ask_list("PENDING", topic, [_queue(queue), *_page(first, max)], "PENDING ", _pending)
+
+
+def done(topic: str | None, queue: str, max: int) -> Request[list[DoneJob]]:
+    return ask_list("DONE", topic, [_queue(queue), check.integer("max", max)], "DONE ", _done)
+
+
+def id_texts(log: str | None, offsets: Sequence[int]) -> Request[list[tuple[int, str]]]:
+    return ask_list("IDS", log, offsets, "ID ", lambda text: (int(text.split(" ")[0]), fields(text)["idText"]))
+
+
+def settle_by_id_text(verb: str, topic: str | None, queue: str | None, id: str) -> Request[int]:
+    return _count(verb, topic, _queue_or_all(queue), ["all"], [_id_word(id)], SETTLED[verb])
 
 
 class Searched(NamedTuple):
@@ -188,17 +230,8 @@ def failed(
     return Request(request.data, letters)
 
 
-def retry(topic: str | None, queue: str | None, selection: Selection, partitions: bool) -> Request[int]:
-    return _settle("RETRY", topic, queue, selection, partitions, "RETRIED ")
-
-
-def discard(topic: str | None, queue: str | None, selection: Selection, partitions: bool) -> Request[int]:
-    return _settle("DROP", topic, queue, selection, partitions, "DROPPED ")
-
-
-def _settle(
-    verb: str, topic: str | None, queue: str | None, selection: Selection, partitions: bool, start: str
-) -> Request[int]:
+def settle(verb: str, topic: str | None, queue: str | None, selection: Selection, partitions: bool) -> Request[int]:
+    """`verb` is RETRY or DROP."""
     chosen: Sequence[object] = ["all"]
     if selection.jobs is not None and selection.offsets is not None:
         raise ValueError("both jobs and offsets are given; give only one of them")
@@ -209,7 +242,7 @@ def _settle(
             # The broker would look for a letter of `shop#2.dead` in `shop.dead`, and find another job.
             raise ValueError("with partitions=True, offsets= can't name a failed job; pass jobs=[letter]")
         chosen = _offsets(selection.offsets)
-    request = _count(verb, topic, _queue_or_all(queue), chosen, _filters(selection.key, selection.text), start)
+    request = _count(verb, topic, _queue_or_all(queue), chosen, _filters(selection.key, selection.text), SETTLED[verb])
     return replace(request, needs_partitions=selection.jobs is not None and bool(chosen))
 
 
@@ -275,6 +308,18 @@ def _pending(text: str) -> Pending:
     )
 
 
+def _done(text: str) -> DoneJob:
+    found = fields(text)
+    return DoneJob(
+        offset=int(text.split(" ")[0]),
+        at_ms=int(found["at"]),
+        deliveries=int(found["deliveries"]),
+        ran_ms=_number(found.get("ranMs")),
+        worker=found.get("peer"),
+        partition=_number(found.get("partition")),
+    )
+
+
 def _searched(text: str) -> Searched:
     found = fields(text)
     jobs, retries = ([int(offset) for offset in found[name].split(",") if offset] for name in ("found", "retries"))
@@ -301,4 +346,6 @@ def _step(text: str) -> JobStep:
         is_settled=found.get("letter") == "closed",
         retry=None if retry is None else Position(partition, retry),
         behind=Position(partition, int(found["behind"])) if "behind" in found else None,
+        id_text=found.get("idText"),
+        ran_ms=_number(found.get("ranMs")),
     )

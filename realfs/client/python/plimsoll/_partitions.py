@@ -52,7 +52,7 @@ def failed(
     first, max = _bounds(page)
     whole = jobs.failed(topic, queue, key, text, first, max, own_log=False)
     try:
-        logs = yield from _covered(engine, f"{topic_name(topic)}.dead")
+        logs = yield from covered(engine, f"{topic_name(topic)}.dead")
     except Refused as refused:
         # No job has failed yet, or the topic is missing. FAILED tells which.
         if refused.code != "NO_TOPIC":
@@ -95,7 +95,7 @@ def job(engine: Engine, topic: str | None, name: JobName) -> Steps[list[JobStep]
     return steps
 
 
-def _covered(engine: Engine, topic: str | None) -> Steps[list[Partition]]:
+def covered(engine: Engine, topic: str | None) -> Steps[list[Partition]]:
     """The partitions for which a name stands. Empty: the client has not asked for that, or the broker is too old."""
     if engine.connector.options.partitions and (yield from engine.session.connect()).buffer.has_partitions:
         return (yield from listed(engine, topic))
@@ -106,7 +106,7 @@ def _list(
     engine: Engine, topic: str | None, page: Page, request: Callable[[str | None, int, int], Request[list[Entry]]]
 ) -> Steps[list[Entry]]:
     whole = request(topic, *_bounds(page))
-    partitions = yield from _covered(engine, topic)
+    partitions = yield from covered(engine, topic)
     if len(partitions) > 1:
         return (yield from _list_logs(engine, partitions, page, request))
     entries = yield from engine.ask(whole)

@@ -97,6 +97,8 @@ class Message(Located):
     partition: int | None = field(default=None, repr=False)
     """As in `Published`."""
     _log: str | None = field(default=None, repr=False, compare=False)
+    id_text: str | None = field(default=None, repr=False, compare=False)
+    """The text that was its id, such as `order-77`, if that has at most 255 bytes. A dead letter and a retry keep it."""
 
     def _locate(self) -> tuple[Log, int]:
         return Log(self.partition, self._log), self.offset
@@ -309,6 +311,7 @@ def _message(log: Log, offset: int, value: bytes, words: Sequence[str]) -> Messa
         tuple(int(index) for index in nulls if index.isdigit()),
         log.partition,
         log.name,
+        unquote(known["idText"]) if "idText" in known else None,
     )
 
 

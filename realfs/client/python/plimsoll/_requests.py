@@ -232,6 +232,12 @@ def extend(topic: str | None, queue: str, offset: Location, lease_ms: Lease) -> 
     return _ask_about("EXTEND", _group(topic, queue), locate(offset), [_lease(lease_ms)], "EXTENDED ", lambda _: None)
 
 
+def busy(topic: str | None, queue: str, job: Location, for_ms: int, fills_worker: bool) -> Request[None]:
+    """The worker runs this job without a lease, and must not get it for so long."""
+    words = [for_ms, *(["ALL"] if fills_worker else [])]
+    return _ask_about("BUSY", _group(topic, queue), locate(job), words, "OK", lambda _: None)
+
+
 def _words(settings: Mapping[str, Setting]) -> list[str]:
     return [f"{field_name('a setting', key).replace('_', '-')}={_setting(key, value)}" for key, value in settings.items()]
 
@@ -312,7 +318,7 @@ def is_healthy() -> Request[bool]:
 
 
 def enable_features(partitions: bool, worker: int | None) -> Request[None]:
-    wanted = ["duplicates", "transactions", "causes", *(["partitions"] if partitions else [])]
+    wanted = ["duplicates", "transactions", "causes", "job-details", *(["partitions"] if partitions else [])]
     if worker is not None:
         wanted.append(f"worker={worker}")
     enable = ask("ENABLE", None, wanted, "ENABLED", lambda text: text.split(" "))
@@ -328,6 +334,21 @@ def enable_features(partitions: bool, worker: int | None) -> Request[None]:
                 raise
 
     return Request(enable.data, reply)
+
+
+def introduce_worker(worker: str, token: int) -> Request[None]:
+    """Its leases outlast a restart, and its reservations can't undo the deletion of a queue."""
+    request = ask("WORKER", None, [f"name={escaped(worker)}", f"token={token}", "no-create"], "OK", lambda _: None)
+
+    def reply(buffer: Buffer) -> Generator[None, None, None]:
+        try:
+            yield from request.read(buffer)
+        except Refused as refused:
+            # As in `enable_features`.
+            if refused.code not in ("BAD_REQUEST", "DENIED", "HALTED"):
+                raise
+
+    return Request(request.data, reply)
 
 
 def ping() -> Request[None]:

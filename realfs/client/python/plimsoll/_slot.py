@@ -23,7 +23,7 @@ from ._connector import is_permanent
 from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused, Reject
 from ._levels import log
 from ._protocol import Gap, Group, Message
-from ._requests import REASON_BYTES, configure, create_queue, partitions, queues
+from ._requests import REASON_BYTES, busy, configure, create_queue, partitions, queues, topics
 from ._transaction import Transaction
 
 HandlerResult = Union[BaseException, Transaction, None]
@@ -54,6 +54,13 @@ NOT_ABOUT_RESULTS = FULL | UNREPLICATED | {"HALTED", "NOT_RESERVED", "STARTING",
 """Any other refusal of a commit fails the job."""
 AFTER_TIMEOUT = 0.05
 """The broker may notice a timeout a little earlier or later than the worker."""
+EXTENSION_INTERVAL = 1.0
+"""An extension is also how a slot learns that it has lost its job, as to a timeout that was set after the job began."""
+EXTENSIONS_A_SECOND = 1000
+"""A worker with more slots extends less often, because one thread does it for all."""
+BUSY_INTERVAL, BUSY_MS = 1.0, 5000
+"""How often a slot tells the broker of a job that it runs without a lease, and for how long that holds."""
+TOPICS_ASKED, TOPICS_NAMED = 200, 3
 
 _loss: ContextVar[threading.Event] = ContextVar("plimsoll_loss")
 
@@ -79,10 +86,21 @@ class Shared:
     settings: dict[str, str]
     can_cancel: bool = False
     """The handlers are tasks, and not threads."""
+    slots: int = 1
+    has_no_topic: bool = False
+    """The caller has named none, and was not told of others yet."""
+    has_opened: bool = False
+    """The queue was found or created. To create it again would undo a deletion, and run all jobs once more."""
+    running: set[tuple[int | None, int, int]] = field(default_factory=set)
+    """The partition, the offset and the time of each job whose handler runs."""
+    hung: int = 0
+    """How many of those go on without a lease."""
     read_at: float = -math.inf
     is_stopping: bool = False
     is_failing: bool = False
     """An outage is logged once, and not by every slot for every attempt."""
+    lacks_queue: bool = False
+    """The queue was deleted, and that was logged."""
     is_partial: bool = False
     """Only some partitions have the queue, and that was logged."""
     has_damage: bool = False
@@ -97,20 +115,19 @@ class Slot:
     def __init__(self, shared: Shared, options: Options, number: int, attempt: Attempt) -> None:
         self._shared = shared
         self._attempt = attempt
-        self._has_name = options.consumer is not None
         # Slots with the same name could settle each other's deliveries. The slot retries by itself, so that it notices a stop.
         self._client = AsyncClient(
             options.address,
             user=options.user,
             password=options.password,
-            consumer=f"{options.consumer}-{number}" if self._has_name else None,
+            consumer=f"{options.consumer}-{number}" if options.consumer is not None else None,
             tls=options.tls,
             timeout=options.timeout,
             retry_for=0,
             failover=options.failover,
             partitions=True,
         )
-        self._client._options = replace(self._client._options, worker=options.worker)
+        self._client._options = replace(self._client._options, slot=options.slot)
         self._client._reset()
         self._lease_ms = 0
         self._lease_end = 0.0
@@ -125,7 +142,10 @@ class Slot:
                     if isinstance(found, Gap):
                         first, last = _name(found, found.first), _name(found, found.next - 1)
                         log.warning("%s: jobs %s to %s were removed before they were done", self._shared, first, last)
-                    elif not await self._work(found):
+                    elif not await self._pass_over(found) and not await self._work(found):
+                        # The worker may get the job again now. Without this request, that takes a few seconds.
+                        if not self._shared.is_stopping:
+                            await self._tell_busy(found, 0)
                         # The connection would go on counting the job as its own.
                         self._client.close()
                         # The reason may be that the queue was deleted.
@@ -157,26 +177,34 @@ class Slot:
             may_be_one_partition = has_settings and code in UNREADABLE
             if not (may_be_one_partition or _is_temporary(error)) or (code == "NO_GROUP" and not shared.creates_queue):
                 raise
-            # The queue may be gone now, and the next reserve would silently create it.
+            # The queue may be gone now, and an older broker would create it at the next reserve.
             shared.read_at = -math.inf
-            if not shared.is_failing:
+            if code == "NO_GROUP" and shared.has_opened and not shared.lacks_queue:
+                shared.lacks_queue = True
+                log.warning("%s was deleted; the worker waits until somebody creates it again", shared)
+            elif not shared.is_failing:
                 log.warning("%s: %s; the worker keeps trying", shared, error)
             shared.is_failing = True
             await asyncio.sleep(PAUSE)
             return []
         if shared.is_failing:
             log.info("%s: the worker gets jobs again", shared)
-        shared.is_failing = False
+        shared.is_failing = shared.lacks_queue = False
         self._begin_lease()
         return found
 
     async def _read_settings(self) -> dict[str, str]:
         shared = self._shared
         try:
-            if not shared.creates_queue:
-                # This refuses a missing queue. To open one that exists only tells which partitions have it.
-                await self._client.configure(shared.queue, topic=shared.topic)
-            await self._open_queue()
+            if shared.has_no_topic:
+                with suppress(Refused):
+                    await self._hint_at_topics()
+                shared.has_no_topic = False
+            if not shared.has_opened:
+                if not shared.creates_queue:
+                    # This refuses a missing queue. To open one that exists only tells which partitions have it.
+                    await self._client.configure(shared.queue, topic=shared.topic)
+                await self._open_queue()
             return await self._client.configure(shared.queue, topic=shared.topic)
         except Refused as refused:
             if refused.code in UNREADABLE and (settings := await self._settings_of_any_partition()):
@@ -196,11 +224,32 @@ class Slot:
     async def _open_queue(self) -> None:
         shared = self._shared
         opened = await self._client._ask(create_queue(shared.topic, shared.queue, "start", {}))
+        shared.has_opened = True
         was_partial, shared.is_partial = shared.is_partial, None in opened.offsets
         if shared.is_partial and not was_partial:
             log.warning("%s is missing in some partitions, so their jobs don't run; extend_queue adds it", shared)
         if opened.is_new:
             await self._warn_of_new_queue()
+
+    async def _hint_at_topics(self) -> None:
+        """A worker without `topic=` waits on `default`. If that has never had a message, another topic is meant."""
+        shared = self._shared
+        group = Group(shared.topic, shared.queue)
+        logs = await self._client._ask(replace(topics(), group=group))
+        # Another slot may have got the same reply.
+        is_first, shared.has_no_topic = shared.has_no_topic, False
+        if not is_first or any(entry["name"] == shared.topic and entry.get("next") != "0" for entry in logs):
+            return
+        others = dict.fromkeys(entry.get("topic", entry["name"]) for entry in logs)
+        names = [name for name in others if name != shared.topic and not name.endswith(".dead") and name[:2] != "__"]
+        with_queue = []
+        for name in names[:TOPICS_ASKED]:
+            with suppress(Refused):
+                found = await self._client._ask(replace(queues(name), group=group))
+                with_queue += [name] if any(queue["name"] == shared.queue for queue in found) else []
+        if names:
+            choices = " or ".join(f"topic={name!r}" for name in (with_queue or names)[:TOPICS_NAMED])
+            log.warning("%s has never had a job; for those of another topic, add %s", shared, choices)
 
     async def _warn_of_new_queue(self) -> None:
         shared = self._shared
@@ -229,6 +278,19 @@ class Slot:
             log.warning(text, shared, damaged, blocked)
         shared.has_damage = damaged > 0
 
+    async def _pass_over(self, job: Message) -> bool:
+        """Gives back a job that another slot still runs. A broker that has restarted may not know of that."""
+        if _key(job) not in self._shared.running:
+            return False
+        try:
+            await self._client._ask(busy(self._shared.topic, self._shared.queue, job, BUSY_MS, False))
+        except PlimsollError as error:
+            # An older broker would deliver it again and again.
+            if isinstance(error, Refused) and error.code == "BAD_REQUEST":
+                return False
+        self._client.close()
+        return True
+
     async def _work(self, job: Message) -> bool:
         """Whether the job was confirmed or given back."""
         client, queue, topic = self._client, self._shared.queue, self._shared.topic
@@ -237,16 +299,18 @@ class Slot:
         loss = threading.Event()
         _loss.set(loss)
         running, has_lease = asyncio.create_task(self._attempt(job)), True
+        self._shared.running.add(_key(job))
         try:
             while has_lease and not (await asyncio.wait([running], timeout=self._until_extension()))[0]:
-                has_lease = await self._tell(job, lambda: client.extend(queue, job, self._lease_ms, topic=topic))
-                self._begin_lease()
+                has_lease = await self._tell(job, lambda: self._extend(job), is_running=True)
             if not has_lease:
                 loss.set()
             if self._has_timed_out and self._shared.can_cancel:
                 running.cancel()
-            await asyncio.wait([running])
+            if not has_lease:
+                await self._await_handler(job, running)
         finally:
+            self._shared.running.discard(_key(job))
             # Only a slot that is cancelled has a handler that still runs.
             running.cancel()
             await asyncio.wait([running])
@@ -264,9 +328,37 @@ class Slot:
         transaction = result.confirm(queue, job, topic=topic)
         return has_lease and await self._tell(job, lambda: self._commit(job, transaction))
 
+    async def _await_handler(self, job: Message, running: asyncio.Task[HandlerResult]) -> None:
+        """Waits for a handler that has lost its job. Meanwhile the other slots must not get that job, or one that hangs
+        would take them all."""
+        shared = self._shared
+        if (await asyncio.wait([running], timeout=BUSY_INTERVAL))[0]:
+            return
+        shared.hung += 1
+        if shared.hung == shared.slots:
+            text = "%s: jobs that have timed out or were lost hold every slot (%s), so no other job runs; %s"
+            log.error(text, shared, shared.slots, "let the handler ask should_stop, or restart the worker")
+        try:
+            while not running.done():
+                await self._tell_busy(job, BUSY_MS)
+                await asyncio.wait([running], timeout=BUSY_INTERVAL)
+        finally:
+            shared.hung -= 1
+
+    async def _tell_busy(self, job: Message, for_ms: int) -> None:
+        """`_pass_over` makes up for a request that fails."""
+        shared = self._shared
+        with suppress(PlimsollError):
+            await self._client._ask(busy(shared.topic, shared.queue, job, for_ms, shared.hung == shared.slots))
+
+    async def _extend(self, job: Message) -> None:
+        await self._client.extend(self._shared.queue, job, self._lease_ms, topic=self._shared.topic)
+        self._begin_lease()
+
     def _until_extension(self) -> float:
         """There is one at the deadline, and more after it: the broker decides, and the timeout may have changed."""
-        return min(self._lease_ms / 3000, max(abs(self._deadline - time.monotonic()), AFTER_TIMEOUT))
+        interval = min(self._lease_ms / 3000, max(EXTENSION_INTERVAL, self._shared.slots / EXTENSIONS_A_SECOND))
+        return min(interval, max(abs(self._deadline - time.monotonic()), AFTER_TIMEOUT))
 
     async def _reject(self, job: Message, reason: str) -> None:
         try:
@@ -306,8 +398,12 @@ class Slot:
         name = _name(job, job.offset)
         log.error("%s: job %s has failed in delivery %s", self._shared, name, job.deliveries, exc_info=error)
 
-    async def _tell(self, job: Message, request: Callable[[], Awaitable[None]]) -> bool:
-        """Repeats a request about a job for as long as its lease can last. `False`: the lease is lost."""
+    async def _tell(self, job: Message, request: Callable[[], Awaitable[None]], is_running: bool = False) -> bool:
+        """Repeats a request about a job while the broker is away. `False`: the lease is lost.
+
+        A handler that `is_running` must learn when another worker can have its job. A job that has ended can wait for
+        longer, because a broker that starts begins the lease anew.
+        """
         begun, name, has_warned = time.monotonic(), _name(job, job.offset), False
         while True:
             try:
@@ -319,15 +415,16 @@ class Slot:
                     log.warning("%s: job %s is settled, but may run again after a takeover", self._shared, name)
                     return True
                 is_taken = isinstance(error, Refused) and error.code == "NOT_RESERVED"
-                if is_taken and time.monotonic() + AFTER_TIMEOUT >= self._deadline:
+                is_late = is_taken and time.monotonic() + AFTER_TIMEOUT >= self._deadline
+                if is_late or (isinstance(error, Refused) and error.cause == "timed-out"):
                     self._has_timed_out = True
                     can_cancel = self._shared.can_cancel
                     what = "its task is cancelled" if can_cancel else "its thread can't be stopped: see should_stop"
                     log.error("%s: job %s has timed out; %s", self._shared, name, what)
                     return False
-                # Without a name, the lease ends with the connection.
-                may_have_lease = error.code != "NOT_RESERVED" if isinstance(error, Refused) else self._has_name
-                deadline = min(self._lease_end, begun + PATIENCE_AT_STOP if self._shared.is_stopping else math.inf)
+                may_have_lease = not isinstance(error, Refused) or error.code not in ("NOT_RESERVED", "NO_GROUP")
+                deadline = self._lease_end if is_running else math.inf
+                deadline = min(deadline, begun + PATIENCE_AT_STOP if self._shared.is_stopping else math.inf)
                 if not (may_have_lease and _is_temporary(error) and time.monotonic() < deadline):
                     log.warning("%s: the lease of job %s is lost, so it may run again: %s", self._shared, name, error)
                     return False
@@ -338,8 +435,7 @@ class Slot:
             if is_full:
                 # An extension needs no room. Without one, a job that is done would run again. If it fails, the next attempt tells why.
                 with suppress(PlimsollError):
-                    await self._client.extend(self._shared.queue, job, self._lease_ms, topic=self._shared.topic)
-                    self._begin_lease()
+                    await self._extend(job)
             await asyncio.sleep(min(PAUSE, self._lease_ms / 10_000))
 
     def _begin_lease(self) -> None:
@@ -351,6 +447,11 @@ class Slot:
             return 0
         doublings = min((job.deliveries or 1) - 1, 16)
         return min(FIRST_RETRY_MS << doublings, LONGEST_RETRY_MS)
+
+
+def _key(job: Message) -> tuple[int | None, int, int]:
+    """After a failover another job can have the same position."""
+    return job.partition, job.offset, job.time_ms
 
 
 def _name(delivery: Message | Gap, offset: int) -> str:

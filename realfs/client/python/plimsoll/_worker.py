@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import inspect
+import os
 import secrets
+import socket
 from collections.abc import Awaitable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
@@ -15,6 +17,7 @@ from typing import Callable, Generic, TypeVar
 from . import _arguments as check
 from ._asynchronous import AsyncClient
 from ._client import Client
+from ._connection import WorkerSlot
 from ._levels import log
 from ._protocol import Message, topic_name
 from ._signals import stop_on_signal
@@ -51,6 +54,7 @@ class BaseWorker(Generic[Result]):
         self._concurrency = check.integer("concurrency", concurrency, 1, 10_000)
         lease_ms = None if lease_ms is None else check.integer("lease_ms", lease_ms, 1)
         self._shared = Shared(topic_name(topic), check.name("queue", queue), lease_ms, create_queue, {})
+        self._shared.slots, self._shared.has_no_topic = self._concurrency, topic is None
         self._shared.can_cancel = isinstance(self, AsyncWorker)
         self._commits_results = False
         self._has_ignored_results = False
@@ -61,8 +65,11 @@ class BaseWorker(Generic[Result]):
 
     async def _run(self, attempt: Attempt, signals: bool) -> None:
         # A job can kill the whole process. The broker must know which other jobs that would fail.
-        options = replace(self._options, worker=secrets.randbits(63) if self._concurrency > 1 else None)
-        slots = [Slot(self._shared, options, number + 1, attempt) for number in range(self._concurrency)]
+        worker, name = secrets.randbits(63), f"{socket.gethostname()}:{os.getpid()}"
+        slots = []
+        for number in range(self._concurrency):
+            options = replace(self._options, slot=WorkerSlot(worker, name, secrets.randbits(63)))
+            slots.append(Slot(self._shared, options, number + 1, attempt))
         with stop_on_signal(self.stop) if signals else nullcontext():
             # A slot that fails stops the others, and their jobs finish before the error is raised.
             outcomes = await asyncio.gather(*(slot.run() for slot in slots), return_exceptions=True)
@@ -87,18 +94,20 @@ class Worker(BaseWorker[object]):
     The lease is the queue's, or `lease_ms`, and is extended while the handler runs. A job can run more than once.
 
     A missing queue is created, at the start of the log. With a misspelt name that runs every job again, so beside other queues a warning is
-    logged. With `create_queue=False`, `run` raises `Refused` instead.
+    logged. With `create_queue=False`, `run` raises `Refused` instead. If the queue is deleted later, the worker waits
+    until somebody creates it again.
 
     The worker opens a connection for each thread, with the address and the options of `client`, and reconnects for as long as it runs.
-    These connections count towards the broker's `--max-per-address`. With `Client(consumer=...)`, leases outlast a lost
-    connection. Each worker then needs a name of its own.
+    These connections count towards the broker's `--max-per-address`. Leases outlast a restart of the broker. With
+    `Client(consumer=...)` they outlast any lost connection. Each worker then needs a name of its own.
 
     A failed job keeps the end of its traceback, and is retried after the queue's `retry-ms`. Without that setting the
     delay is 1 s, and doubles up to a minute. The worker logs lost connections, lost leases and removed jobs. It never
     interrupts the handler, so two runs of a job can overlap.
 
     A handler that raises `Reject` fails its job for good. If the queue has a `timeout-ms`, the broker takes a job away
-    after that time. The handler learns that from `should_stop`, and occupies its thread until it returns.
+    after that time. The handler learns that from `should_stop`, and occupies its thread until it returns. Until then
+    only other workers get that job.
     """
 
     def run(self, *, signals: bool = True) -> None:

@@ -6,6 +6,7 @@ import { unturned } from "./format.js";
  * @typedef {object} Message
  * @property {number} offset
  * @property {number | null} time_ms
+ * @property {string} [id_text]
  * @property {string | null} key
  * @property {[string, string][]} headers
  * @property {string} value Only its beginning, if it is long.

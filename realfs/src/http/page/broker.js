@@ -183,10 +183,11 @@ function joinConsumer(topic, shares, all) {
   }
   // A worker of the whole topic waits in every partition.
   metrics.waiting_consumers = Math.max(...each.map((one) => one.waiting_consumers));
+  metrics.stuck_workers = Math.max(...each.map((one) => one.stuck_workers));
   metrics.longest_running_seconds = Math.max(...each.map((one) => one.longest_running_seconds));
   const lag = jobs(metrics).ready + jobs(metrics).blocked;
   const hasWork = lag + metrics.reserved_messages + metrics.delayed_messages > 0;
-  const isServed = metrics.reserved_messages + metrics.waiting_consumers > 0;
+  const isServed = metrics.reserved_messages + metrics.waiting_consumers + metrics.hung_messages > 0;
   return { ...common, name: queue, isQueue: true, lag, age: hasWork ? common.age : 0, isServed };
 }
 
@@ -219,6 +220,14 @@ function sums(all) {
 
 /** @param {(number | null)[]} ages */
 const oldest = (ages) => Math.max(0, ...ages.map(Number)) || (ages.includes(null) ? null : 0);
+
+/** Jobs a second. Null as in `perSecond`. @param {Consumer} queue */
+export function doneRate({ topic, name, metrics }) {
+  const first = recent[0], ms = recent[recent.length - 1].at - first.at;
+  if (ms < 1000) return null;
+  const before = first.topics.get(topic)?.consumers.find((one) => one.isQueue && one.name === name);
+  return Math.max(0, metrics.done_messages_total - (before?.metrics.done_messages_total ?? 0)) / (ms / 1000);
+}
 
 /** Messages a second. Null: the page has not been open for long enough. @param {Topic} topic @param {Counter} counter */
 export function perSecond(topic, counter) {

@@ -1,7 +1,7 @@
 // The last hour, from /api/history, as charts.
 
 import { api } from "./api.js";
-import { jobs, perSecond } from "./broker.js";
+import { doneRate, jobs, perSecond } from "./broker.js";
 import { el, svg } from "./dom.js";
 import { count, duration, rate } from "./format.js";
 
@@ -90,11 +90,12 @@ export function charts(topics, of) {
 
 /** Of the queue that was recalled last. @param {import("./broker.js").Consumer} queue */
 export function queueCharts(queue) {
-  const now = jobs(queue.metrics), failed = past.queue?.failed ?? [];
+  const now = jobs(queue.metrics), failed = past.queue?.failed ?? [], done = past.queue?.done ?? [];
   return [
     chart("Ready", "lag", past.queue?.ready ?? [], now.ready, count),
-    chart("Running", "delivered", past.queue?.running ?? [], now.running, count),
+    chart("Running", "published", past.queue?.running ?? [], now.running, count),
     chart("Retrying", "failed", past.queue?.retrying ?? [], now.retrying, count),
     chart("Failing", "failed", failed, failed.at(-1) ?? null, (value) => `${rate(value)}/s`),
+    chart("Done", "delivered", done, doneRate(queue) ?? done.at(-1) ?? null, (value) => `${rate(value)}/s`),
   ];
 }

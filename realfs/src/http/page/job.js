@@ -2,10 +2,9 @@
 
 import { api, sentence } from "./api.js";
 import { broker, isInternal } from "./broker.js";
-import {
-  address, button, choice, confirmed, el, entered, field, form, heading, named, note, show, table, trail,
-} from "./dom.js";
+import { address, button, choice, el, entered, field, form, heading, named, note, show, table, trail } from "./dom.js";
 import { count, duration, many, moment, position } from "./format.js";
+import { jobActions } from "./job-actions.js";
 import { shown } from "./value.js";
 
 /**
@@ -22,6 +21,7 @@ import { shown } from "./value.js";
  * @property {number | null} deliveries
  * @property {string | null} worker
  * @property {number | null} running_ms
+ * @property {number | null} ran_ms
  * @property {boolean} slow
  * @property {number | null} due_ms
  * @property {string | null} error
@@ -51,32 +51,6 @@ export function jobSearch(topic, name = "") {
   return search;
 }
 
-/**
- * The buttons for a job that waits for a time.
- * @param {string} log @param {string} queue @param {{partition: number, offset: number}} job
- */
-export function waitingActions(log, queue, job) {
-  const name = position(job), chosen = { topic: log, queue, offsets: [job.offset] };
-  return [
-    button("Run now", `run ${queue} ${name}`, () => confirmed({
-      title: `Run job ${name} now?`, yes: "Run now",
-      body: [`${queue} delivers this job as soon as a worker is free. Other queues of the topic keep its time.`],
-      act: async () => {
-        const { promoted } = await api("promote", chosen);
-        return promoted ? `Job ${name} is due now.` : "The job no longer waits for a time.";
-      },
-    })),
-    button("Cancel", `cancel ${name}`, () => confirmed({
-      title: `Cancel job ${name}?`, yes: "Cancel the job", danger: true,
-      body: [`${queue} will never deliver this job. Other queues and groups of the topic still get it.`],
-      act: async () => {
-        const { cancelled } = await api("cancel", chosen);
-        return cancelled ? `Job ${name} was cancelled.` : "Too late: the job is running, or is done.";
-      },
-    })),
-  ];
-}
-
 /** @param {Step} step */
 function details(step) {
   const settled = step.retry ? `retried as ${step.retry}` : step.settled && "discarded, or its retry is forgotten";
@@ -91,6 +65,10 @@ function details(step) {
       step.slow && "far longer than others",
     ],
     retrying: [`in ${duration((step.due_ms ?? 0) / 1000)}`],
+    done: [
+      step.at_ms && `at ${moment(step.at_ms)}`, step.worker && `on ${step.worker}`,
+      step.ran_ms !== null && `ran for ${duration(step.ran_ms / 1000)}`,
+    ],
     failed: [step.at_ms && `at ${moment(step.at_ms)}`, settled],
     skipped: ["the queue begins after it"],
     unknown: [`no longer known: ${whyUnknown}`],
@@ -113,8 +91,7 @@ function statePill({ state, settled, slow }) {
 
 /** @param {string} topic @param {Step} step */
 function actions(topic, step) {
-  const waits = step.state === "scheduled" || step.state === "retrying";
-  return waits ? waitingActions(logOf(topic, step.partition), step.queue, step) : null;
+  return step.settled ? null : jobActions(step.state, { ...step, topic, log: logOf(topic, step.partition) });
 }
 
 /** @param {string} topic @returns {import("./dom.js").Column<Step>[]} */

@@ -1,6 +1,7 @@
-// Asks for /console.json again and again, and shows the view that the address names: the overview, #groups,
-// #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>, #group/<topic>/<name>,
-// #job/<topic>/<name> or #kafka/<group>. A list adds its search after a question mark.
+// Asks for /console.json again and again, and shows the view that the address names: the overview, #queues,
+// #groups, #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>,
+// #group/<topic>/<name>, #job/<topic>/<name> or #kafka/<group>.
+// A list adds its search after a question mark.
 
 import { broker, isInternal, learn } from "./broker.js";
 import { byId } from "./dom.js";
@@ -10,6 +11,7 @@ import { groupsView } from "./groups.js";
 import { jobView } from "./job.js";
 import { overview } from "./overview.js";
 import { queueView } from "./queue.js";
+import { queuesView } from "./queues.js";
 import { topicView } from "./topic.js";
 import { transactionsView } from "./transactions.js";
 
@@ -32,6 +34,7 @@ function place() {
 
 /** @param {string[]} parts */
 function viewAt([kind, first, second, third]) {
+  if (kind === "queues") return queuesView();
   if (kind === "groups") return groupsView();
   if (kind === "transactions") return transactionsView();
   if (kind === "kafka" && first) return kafkaGroupView(first);
@@ -47,9 +50,11 @@ function viewAt([kind, first, second, third]) {
 function open() {
   if (!broker.status.state) return;
   const parts = place(), wasOnTab = document.activeElement?.closest(".tabs");
-  const isAboutGroups = ["groups", "group", "job", "kafka", "queue"].includes(parts[0]);
+  const isAboutQueues = ["queues", "queue", "job"].includes(parts[0]);
+  const isAboutGroups = ["groups", "group", "kafka"].includes(parts[0]);
+  byId("to-queues").ariaCurrent = String(isAboutQueues);
   byId("to-groups").ariaCurrent = String(isAboutGroups);
-  byId("to-topics").ariaCurrent = String(!isAboutGroups);
+  byId("to-topics").ariaCurrent = String(!isAboutQueues && !isAboutGroups);
   view = viewAt(parts);
   document.title = unturned([...parts.slice(1, 3).reverse(), "Plimsoll"].join(" – "));
   byId("main").replaceChildren(...view.nodes.filter((node) => node !== null));

@@ -1,6 +1,6 @@
 // Decides what is wrong, and shows it. docs/monitoring.md lists the rules.
 
-import { DEAD, broker, sourceOf } from "./broker.js";
+import { DEAD, broker, groupBy, sourceOf, sum } from "./broker.js";
 import { address, button, el, named, show } from "./dom.js";
 import { age, bytes, count, duration, many } from "./format.js";
 
@@ -14,6 +14,8 @@ const OLD_SECONDS = 300;
 const GRACE_SECONDS = 10;
 /** Half of the default timeout of Kafka's clients. */
 const TRANSACTION_SECONDS = 30;
+/** A topic that keeps so many finished jobs, or so many bytes of them, is told how to lose them. */
+const FINISHED_JOBS = 10_000, FINISHED_BYTES = 100 << 20;
 const SHOWN = 6;
 
 /** What is refused for each of the broker's limits, and what helps. @type {Record<string, string>} */
@@ -86,8 +88,11 @@ export const groupAddress = ({ kafka, isQueue, topic = "", name = "" }) =>
 /** A group that is behind in several topics is one problem. @param {import("./broker.js").Group} group */
 export function problemsOfGroup({ name, consumers, lag, age }) {
   if (consumers.length > 1) return [...ofConsumer({ ...consumers[0], lag, age }, name)];
-  return consumers.flatMap((one) => [...ofConsumer(one)]);
+  return consumers.flatMap(problemsOfConsumer);
 }
+
+/** @param {Consumer} one */
+export const problemsOfConsumer = (one) => [...ofConsumer(one)];
 
 /** @param {Consumer} one @returns {Generator<Problem>} */
 function* ofConsumer(one, where = `${one.topic} / ${one.name}`) {
@@ -106,6 +111,19 @@ function* ofConsumer(one, where = `${one.topic} / ${one.name}`) {
     const text = `${many(slow, "job")} may hang: one has run for ${duration(longest)}. ${cure}`;
     yield { ...about, href: `${href}/running`, level: "bad", what: "Slow job", text };
   }
+  const { hung_messages: hung, stuck_workers: stuck, failing_messages: failing } = one.metrics;
+  if (stuck) {
+    const text = `Jobs that hang hold every slot of ${many(stuck, "worker")}, so no other job runs there. Restart it.`;
+    yield { ...about, level: "bad", what: "Stuck worker", text };
+  } else if (hung) {
+    const what = `${many(hung, "job still runs", "jobs still run")} after a timeout or a lost lease`;
+    yield { ...about, level: "warn", what: "Hung job", text: `${what}. Each holds a slot until its worker restarts.` };
+  }
+  if (failing) {
+    const cure = "The queue's setting max-deliveries would give up.";
+    const text = `${many(failing, "job has", "jobs have")} failed 10 times or more. ${cure}`;
+    yield { ...about, href: `${href}/retrying`, level: "bad", what: "Keeps failing", text };
+  }
   if (one.metrics.paused) yield { ...about, level: "warn", what: "Paused", text };
   else if (one.isQueue && one.metrics.ready_messages && !one.isServed && lasts) yield { ...about, level: "bad", what: "No consumer", text };
   else if (one.lag >= LAG && (lasts || !one.isServed)) yield { ...about, level: "warn", what: "Lag", text: one.isServed ? text : `${text} No consumer is connected.` };
@@ -122,12 +140,34 @@ export function failedAddress(topic) {
   return only && !other && only.metrics.dead_letters_total >= topic.failed ? address("queue", topic.name, only.name, "failed") : address("topic", topic.name + DEAD);
 }
 
+/**
+ * The jobs that all queues of a topic have finished, if nothing ever removes them and more are being done. A topic with
+ * an ordered group is a log, which is meant to stay.
+ * @param {Topic} topic
+ */
+function finishedForEver({ consumers, partitions, metrics }) {
+  const isWorked = consumers.every((one) => one.isQueue) && consumers.some((one) => one.metrics.done_messages_total);
+  if (!metrics.keeps_everything || !isWorked) return 0;
+  const byLog = groupBy(consumers.flatMap((one) => one.shares), (share) => share.partition.log);
+  return sum(partitions, ({ log, metrics: { start_offset: start } }) => {
+    const confirmed = byLog.get(log)?.map((share) => share.metrics.confirmed_offset) ?? [start];
+    return Math.max(0, Math.min(...confirmed) - start);
+  });
+}
+
 /** @param {Topic} topic @returns {Generator<Problem>} */
 function* ofTopic(topic) {
   const about = { where: topic.name, href: address("topic", topic.name) }, damaged = topic.metrics.damaged_segments;
   if (damaged) yield { ...about, level: "bad", what: "Damaged", size: Infinity, text: `${many(damaged, "segment")} can't be read: see plimsoll repair.` };
   if (topic.failed) {
     yield { ...about, href: failedAddress(topic), level: "bad", what: "Failed jobs", size: topic.failed, text: `${many(topic.failed, "job has", "jobs have")} failed.` };
+  }
+  const finished = finishedForEver(topic), { bytes: size, next_offset: next, start_offset: start } = topic.metrics;
+  const finishedBytes = finished && (size * finished) / (next - start);
+  if (finished >= FINISHED_JOBS || finishedBytes >= FINISHED_BYTES) {
+    const what = `It keeps ${many(finished, "finished job")} for ever, about ${bytes(Math.round(finishedBytes))}`;
+    const text = `${what}. The topic's setting retain-consumed removes them, or retain-age after a time.`;
+    yield { ...about, level: "warn", what: "Finished jobs", size: finished, text };
   }
   if (topic.open && !sourceOf(topic.name)) yield { ...about, level: "warn", what: "Failed jobs", text: `${many(topic.open, "dead letter")} of a topic that is gone.` };
 }
@@ -143,7 +183,7 @@ export function problemsOfTransaction({ id, topics, age_ms: ageMs, timeout_ms: t
 /** Those of a topic, of its consumers, and of the transactions that they wait for. @param {Topic} topic */
 export const problemsOf = (topic) => [
   ...ofTopic(topic),
-  ...topic.consumers.flatMap((one) => [...ofConsumer(one)]),
+  ...topic.consumers.flatMap(problemsOfConsumer),
   ...broker.transactions.filter((one) => one.topics.includes(topic.name)).flatMap(problemsOfTransaction),
 ];
 

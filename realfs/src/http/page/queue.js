@@ -3,11 +3,12 @@
 import { api } from "./api.js";
 import { broker, jobs } from "./broker.js";
 import { queueCharts, recall } from "./charts.js";
-import { address, button, confirmed, el, facts, heading, named, show, trail } from "./dom.js";
+import { address, el, facts, heading, named, show, trail } from "./dom.js";
 import { failedIn, failedList, failedVersion } from "./failed.js";
 import { age, count, duration, many, moment, position } from "./format.js";
 import { deleteButton, extendButton, pauseButton } from "./group-actions.js";
-import { jobLink, jobSearch, waitingActions } from "./job.js";
+import { jobActions } from "./job-actions.js";
+import { jobLink, jobSearch } from "./job.js";
 import { inTurn, pagedList } from "./list.js";
 import { shown } from "./value.js";
 import { workerList } from "./workers.js";
@@ -25,11 +26,23 @@ import { workerList } from "./workers.js";
  * @property {import("./api.js").Message} [message] Missing if it can't be read.
  */
 
+/**
+ * @typedef {object} DoneJob
+ * @property {string} log
+ * @property {number} partition
+ * @property {number} offset
+ * @property {number} at_ms
+ * @property {number} deliveries
+ * @property {number | null} ran_ms
+ * @property {string | null} worker
+ * @property {import("./api.js").Message | null} message
+ */
+
 /** @typedef {"ready" | "blocked" | "scheduled" | "running" | "retrying"} JobTab */
 
 const TABS = {
   ready: "Ready", blocked: "Blocked", scheduled: "Scheduled",
-  running: "Running", retrying: "Retrying", failed: "Failed",
+  running: "Running", retrying: "Retrying", failed: "Failed", done: "Done",
 };
 
 /** @param {Job} job */
@@ -46,25 +59,16 @@ function state({ state, ms, peer, deliveries, running_ms: runningMs, slow, error
   return [text, warning, el("p", { class: "headers", title: error ?? false }, notes)];
 }
 
-/** @param {Job & import("./api.js").Located} job */
+/** @param {{log: string, message?: import("./api.js").Message | null}} job */
 const messageOf = ({ log, message }) =>
   (message ? shown(log, message) : el("span", { class: "soft" }, "It is gone or damaged, or you may not read it."));
 
-/** @param {string} queue @param {Job & import("./api.js").Located} job */
-function action(queue, job) {
-  const { state, peer } = job, chosen = { topic: job.log, queue, offsets: [job.offset] }, name = position(job);
-  if (state === "reserved") {
-    return button("Take away", `take ${name} ${peer}`, () => confirmed({
-      title: `Take job ${name} away?`, yes: "Take away", danger: true,
-      body: [`1 job is taken from ${peer}, which can't confirm it any more. Another consumer gets it, unless it was delivered too often: then it has failed.`],
-      act: async () => {
-        const { taken } = await api("steal", chosen);
-        return taken ? `Job ${name} was taken away.` : "Nobody had the job any more.";
-      },
-    }));
-  }
-  return state === "scheduled" || state === "delayed" ? waitingActions(job.log, queue, job) : null;
-}
+/** The words of the broker's list, as the page of a job has them. @type {Record<string, string>} */
+const STATE_NAMES = { reserved: "running", delayed: "retrying" };
+
+/** @param {string} topic @param {string} queue @param {Job & import("./api.js").Located} job */
+const actions = (topic, queue, job) =>
+  jobActions(STATE_NAMES[job.state] ?? job.state, { ...job, topic, queue, worker: job.peer });
 
 /** @param {{name: string, value: string, is_time: boolean}} setting @returns {[string, string]} */
 function shownSetting({ name, value, is_time: isTime }) {
@@ -106,15 +110,44 @@ const jobList = (topic, queue, tab) => pagedList({
     { head: "Message", kind: "body", cell: messageOf },
     ...(tab === "retrying" ? [ERROR_COLUMN] : []),
     { head: tab === "running" ? "Worker" : "State", kind: "tight", cell: (job) => el("div", null, state(job)) },
-    { head: "", kind: "buttons", cell: (job) => action(queue, job) },
+    { head: "", kind: "buttons", cell: (job) => actions(topic, queue, job) },
   ],
   empty: `No job is ${tab}.`,
 });
 
+/** @param {DoneJob} job */
+function lastRun({ worker, ran_ms: ranMs, deliveries }) {
+  const notes = [ranMs !== null && `ran for ${duration(ranMs / 1000)}`, many(deliveries, "delivery", "deliveries")];
+  return el("div", null, worker ?? "–", el("p", { class: "headers" }, notes.filter(Boolean).join(" · ")));
+}
+
+/** @param {string} topic @param {string} queue */
+const doneList = (topic, queue) => pagedList({
+  async load(filter, cursor, max, anyCase) {
+    const part = await api("done", { topic, queue, ...filter, ignore_case: anyCase, from: cursor?.from, max });
+    const next = part.next === null ? null : { from: part.next };
+    return { rows: /** @type {DoneJob[]} */ (part.jobs), next, progress: "among the latest" };
+  },
+  columns: [
+    { head: "Job", kind: "tight", cell: (job) => jobLink(topic, job) },
+    { head: "Done", kind: "tight", cell: (job) => moment(job.at_ms) },
+    { head: "Key", kind: "label", cell: (job) => named(job.message?.key ?? "–") },
+    { head: "Message", kind: "body", cell: messageOf },
+    { head: "Worker", kind: "tight", cell: lastRun },
+  ],
+  empty: "No job was done since the broker has started.",
+});
+
+/** @param {string} topic @param {string} queue @param {string} tab */
+function listOf(topic, queue, tab) {
+  if (tab === "failed") return failedList(topic, queue);
+  return tab === "done" ? doneList(topic, queue) : jobList(topic, queue, /** @type {JobTab} */ (tab));
+}
+
 /** @param {string} topic @param {string} name @param {string} [wanted] @returns {import("./dom.js").View} */
 export function queueView(topic, name, wanted = "ready") {
   const tab = Object.hasOwn(TABS, wanted) ? wanted : "ready", head = el("div");
-  const list = tab === "failed" ? failedList(topic, name) : jobList(topic, name, /** @type {JobTab} */ (tab));
+  const list = listOf(topic, name, tab);
   /** @type {[string, string][]} */
   let settings = [];
   const workers = workerList(topic, name);
@@ -133,6 +166,7 @@ export function queueView(topic, name, wanted = "ready") {
     const counts = Object.entries(jobs(queue.metrics)).map(([key, number]) => [key, count(number)]);
     const numbers = Object.fromEntries(counts);
     numbers.failed = failedIn(topic, name, drawHead);
+    numbers.done = count(queue.metrics.done_messages_total);
     // Few queues ever have a blocked job.
     const keys = Object.entries(TABS).filter(([key]) => key !== "blocked" || key === tab || numbers.blocked !== "0");
     const tabs = keys.map(([key, text]) => {

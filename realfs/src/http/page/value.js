@@ -1,4 +1,4 @@
-// Shows a message: its value as formatted JSON, as text or in hexadecimal, with its key and headers.
+// Shows a message: its value as formatted JSON, as text or in hexadecimal, with its id and headers.
 
 import { api, sentence } from "./api.js";
 import { button, el, toast } from "./dom.js";
@@ -10,6 +10,8 @@ const SHOWN_BYTES = 1000;
 const LINE = 48;
 /** Longer JSON gets no colours, and deeper JSON no more indentation: the browser would stall. */
 const COLOURED = 50_000, DEPTH_MAX = 20;
+/** A value with more lines or characters is collapsed at first. */
+const OPEN_LINES = 6, OPEN_CHARACTERS = 300;
 const TOKEN = /"(?:[^"\\]|\\.)*"?|[{[]\s*[}\]]|[{}[\],:]|[^\s"{}[\],:]+/g;
 
 /** @param {string} text @param {boolean} isCut */
@@ -71,11 +73,28 @@ function formatted(text) {
 /** @param {string} hex */
 const bytesOf = (hex) => Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16));
 
-/** Lines of 16 bytes, each with its position and its letters. @param {string} hex */
-const dump = (hex) => (hex.match(/.{1,32}/g) ?? []).map((line, at) => {
-  const letters = String.fromCharCode(...bytesOf(line).map((byte) => (byte >= 32 && byte < 127 ? byte : 46)));
-  return `${(at * 16).toString(16).padStart(6, "0")}  ${line.replace(/../g, "$& ").padEnd(49)}${letters}`;
-}).join("\n");
+/** Lines of 16 bytes, or of 8 on a narrow screen, each with its position and its letters. @param {string} hex */
+function dump(hex) {
+  const width = matchMedia("(max-width: 75rem)").matches ? 8 : 16;
+  return (hex.match(new RegExp(`.{1,${2 * width}}`, "g")) ?? []).map((line, at) => {
+    const letters = String.fromCharCode(...bytesOf(line).map((byte) => (byte >= 32 && byte < 127 ? byte : 46)));
+    const place = (at * width).toString(16).padStart(width === 8 ? 4 : 6, "0");
+    return `${place}  ${line.replace(/../g, "$& ").padEnd(3 * width + 1)}${letters}`;
+  }).join("\n");
+}
+
+/** Collapses a long value, and returns the button that opens it. @param {HTMLElement} text @param {string} key */
+function collapse(text, key) {
+  const content = text.textContent ?? "";
+  const isLong = content.split("\n").length > OPEN_LINES || content.length > OPEN_CHARACTERS;
+  if (!isLong) return null;
+  text.classList.add("collapsed");
+  const toggle = button("Expand", key, () => {
+    const isCollapsed = toggle.parentElement?.firstElementChild?.classList.toggle("collapsed");
+    toggle.textContent = isCollapsed ? "Expand" : "Collapse";
+  });
+  return toggle;
+}
 
 /** @param {import("./api.js").Message} message @param {boolean} isCut */
 function value({ value: text, hex }, isCut) {
@@ -118,15 +137,18 @@ export function shown(topic, message, isHidden = () => false) {
       node.firstElementChild?.replaceWith(value(await wholeMessage(topic, message.offset), false));
       node.firstElementChild?.classList.add("whole");
       whole.remove();
+      if (toggle) toggle.textContent = "Collapse";
     } catch (error) {
       toast(sentence(error));
     }
   });
   const headers = message.headers.flatMap(([name, text], at) => (isHidden(name) ? []
     : el("span", null, `${name}: `, message.null_headers.includes(at) ? el("i", null, "null") : text)));
+  if (message.id_text) headers.unshift(el("span", null, "id ", el("b", null, message.id_text)));
+  const text = message.bytes ? value(message, isCut) : withoutValue(message);
+  const toggle = collapse(text, `expand ${topic} ${message.offset}`);
   const node = el("div", { class: "message", "data-own": `${topic} ${message.offset}` },
-    message.bytes ? value(message, isCut) : withoutValue(message),
-    headers.length ? el("p", { class: "headers" }, headers) : null, isCut ? whole : null,
+    text, headers.length ? el("p", { class: "headers" }, headers) : null, toggle, isCut ? whole : null,
     message.hex ? downloadButton(topic, message.offset) : null);
   return node;
 }

@@ -4,7 +4,7 @@ import { api, sentence } from "./api.js";
 import { el, named, note, show, table } from "./dom.js";
 import { count } from "./format.js";
 
-/** @typedef {{name: string, running: number}} Worker */
+/** @typedef {{name: string, slots: number, running: number, hung: number, stuck: boolean}} Worker */
 /** @typedef {{id: string, client: string, host: string}} Member */
 
 const SHOWN_MAX = 50;
@@ -16,11 +16,16 @@ const section = (title, columns, rows) => [
   rows.length > SHOWN_MAX ? note(`… and ${count(rows.length - SHOWN_MAX)} more.`) : null,
 ];
 
+/** @param {Worker} worker */
+const hungCell = ({ hung, stuck }) => (hung ? el("span", { class: "pill" }, stuck ? "every slot" : count(hung)) : "–");
+
 /** @param {Worker[]} workers */
 const workerSection = (workers) => section("Workers", [
   { head: "Worker", cell: (one) => named(one.name) },
+  { head: "Slots", kind: "number", cell: (one) => count(one.slots) },
   { head: "Running", kind: "number", cell: (one) => count(one.running) },
-], workers.sort((one, other) => other.running - one.running));
+  { head: "Hung", kind: "number", cell: hungCell },
+], workers.sort((one, other) => other.hung - one.hung || other.running - one.running));
 
 /** @param {Member[]} members */
 const memberSection = (members) => section("Members of its share group", [
@@ -37,7 +42,7 @@ export function workerList(topic, queue) {
   async function load() {
     /** @type {{workers: Worker[], members: Member[]}} */
     const { workers, members } = await api("workers", { topic, queue });
-    const none = [el("h2", null, "Workers"), note("None is listed. A worker appears here when it gets its first job.")];
+    const none = [el("h2", null, "Workers"), note("None is listed. Some clients appear only with their first job.")];
     return [...(workers.length ? workerSection(workers) : none), ...(members.length ? memberSection(members) : [])];
   }
 
