@@ -120,7 +120,7 @@ fn decode(stream: &[u8], lengths: &[usize]) -> Vec<Next> {
             Next::Request(Request::Pending { max, .. }) => assert!((1..=10_000).contains(max)),
             Next::Refused(error) | Next::Broken(error) => {
                 // The longest one lists all verbs.
-                assert!(!error.sentence.contains(char::is_control) && error.sentence.len() < 521, "{error}");
+                assert!(!error.sentence.contains(char::is_control) && error.sentence.len() < 600, "{error}");
             }
             _ => {}
         }

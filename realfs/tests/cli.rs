@@ -591,7 +591,7 @@ fn a_lease_is_extended_shown_and_stolen() {
     assert_eq!((code, &pending[0]["state"], &pending[0]["deliveries"]), (0, &"reserved".into(), &1.into()), "{out}");
     assert!(pending[0]["left_ms"].as_u64().unwrap() > 400, "{out}");
     // Whose it is, for somebody who looks for the process.
-    assert!(pending[0]["peer"].as_str().is_some_and(|peer| peer.starts_with("127.0.0.1:")), "{out}");
+    assert!(pending[0]["peer"].as_str().is_some_and(|peer| peer.ends_with(&format!(":{}", worker.id()))), "{out}");
     let (code, out, _) = broker.run(&["queue", "steal", "q", "0"]);
     assert_eq!((code, out.as_str()), (0, "0 can be reserved by others\n"));
     assert_eq!(lines.next().as_deref(), Some("0 confirmed, 0 given back, 1 lost to others while the command ran"));
@@ -804,6 +804,7 @@ fn without_room(lease: Duration, full_for: Duration) -> (String, thread::JoinHan
             let reply = match verb {
                 "RESERVE" => "MSGX 0 3 time=1 deliveries=1\njob\nEND 1\n",
                 "ENABLE" => "ENABLED causes\n",
+                "WORKER" | "BUSY" => "OK\n",
                 "CONFIGURE" => "CONFIGURED lease-ms=30000\n",
                 _ if now > until => "ERR NOT_RESERVED its lease has run out\n",
                 "EXTEND" => "EXTENDED 0\n",

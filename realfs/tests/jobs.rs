@@ -209,6 +209,7 @@ fn a_worker_does_not_ask_for_the_settings_before_each_message() {
             asked += u64::from(verb == "CONFIGURE");
             let reply = match verb {
                 "ENABLE" => "ENABLED causes\n",
+                "WORKER" => "OK\n",
                 "CONFIGURE" => "CONFIGURED lease-ms=3600000\n",
                 "RESERVE" => "MSGX 0 3 time=1 deliveries=1\njob\nEND 1\n",
                 _ => "CONFIRMED 1\n",

@@ -458,12 +458,14 @@ fn a_new_topic_does_not_run_the_failed_jobs_of_a_deleted_one() {
     shop.expect("FAILED @t * 0 9", "MSGX 0 …| old | END 1");
     shop.expect("DROP @t * all", "DROPPED 1");
 
-    // A queue that is made again in the same topic gets the letters of its name.
+    // A queue that is made again in the same topic does not get the letters of its name either.
     shop.h.step_wall_ms(10_000);
     shop.expect("ABORT @t q 1", "ABORTED 1");
     shop.expect("DELETE @t q", "DELETED …");
     shop.expect("OPEN @t q end", "OPENED 2 new");
-    shop.expect("RETRY @t q all", "RETRIED 1");
+    shop.expect("FAILED @t q 0 9", "END 0");
+    shop.expect("RETRY @t q all", "RETRIED 0");
+    shop.expect("DROP @t * all", "DROPPED 1");
 }
 
 #[test]
@@ -575,7 +577,7 @@ fn a_job_is_said_to_be_done_only_if_it_can_have_no_dead_letter() {
     shop.restart();
     shop.expect("JOB @t id=first", "… queue=late state=skipped … queue=q state=done …");
     shop.expect("JOB @t id=second", "… state=failed … letter=closed retry=3 | JOB offset=3 … state=ready …");
-    shop.expect("JOB @t 0 id=second", "SEARCHED next=4 left=0 found=1 retries= | END 1");
+    shop.expect("JOB @t 0 id=second", "SEARCHED next=4 left=0 found=1 retries=3 | END 1");
     shop.expect("JOB @t 0:2", "… queue=q state=cancelled …");
     shop.expect("JOB @t id=fourth", "END 0");
     shop.expect("JOB @t 4", "ERR OUT_OF_RANGE …");

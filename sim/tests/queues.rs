@@ -253,6 +253,9 @@ fn deliveries_and_delays_survive_a_kill() {
     assert!(again.contains(" deliveries=2\n1\nMSGX 0 1 time=") && again.contains(" deliveries=5\n"), "{again}");
 }
 
+/// With a limit of deliveries, a job that is given back comes again at once, however often it has failed.
+const NO_BACKOFF: &[u8] = b"ALTER @default max-deliveries=1000\n";
+
 /// A checkpoint replaces the records before it. It must contain when each message is due.
 #[test]
 fn p15_a_delay_survives_a_checkpoint() {
@@ -261,6 +264,7 @@ fn p15_a_delay_survives_a_checkpoint() {
     let a = h.connect();
     h.ask(a, b"RESERVE q 1 0 100\nABORT q 0 60000\n");
     h.advance_ms(10_000);
+    h.ask(a, NO_BACKOFF);
     for _ in 0..20 {
         h.ask(a, b"RESERVE q 1 0 100\nABORT q 1\n");
     }
@@ -470,6 +474,7 @@ fn p15_a_checkpoint_does_not_count_messages_that_are_being_read() {
         h.disk.files().into_keys().filter(|path| path.contains("/queues/q/log/")).min().expect("a journal")
     };
     let first = journals(&h);
+    h.ask(b, NO_BACKOFF);
     while journals(&h) == first {
         assert_eq!(h.ask(b, b"RESERVE q 1 0 100\nABORT q 1\n"), "MSG 1 1\nEND 1\nABORTED 1\n");
     }
@@ -489,6 +494,7 @@ fn a_checkpoint_replaces_older_segments_of_the_journal() {
     let mut h = with_messages(config.clone(), 4);
     let a = h.connect();
     h.ask(a, b"RESERVE q 1 0 100\nCONFIRM q 0\n");
+    h.ask(a, NO_BACKOFF);
     let mut largest = 0;
     for round in 0..100 {
         assert_eq!(
@@ -728,6 +734,7 @@ fn the_limit_for_queued_bytes_may_be_smaller_than_a_segment() {
     let config = Config { journal_bytes: 600, queue_bytes: 400, ..plain() };
     let mut h = with_messages(config, 1);
     let a = h.connect();
+    h.ask(a, NO_BACKOFF);
     for round in 0..60 {
         assert_eq!(h.ask(a, b"RESERVE q 1 0 100\nABORT q 0\n"), "MSG 0 0\nEND 1\nABORTED 0\n", "{round}");
     }

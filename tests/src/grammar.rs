@@ -159,7 +159,7 @@ mod tests {
             lease_ms_max: 60_000,
         };
         let (mut valid, mut verbs) = (0, BTreeSet::new());
-        for _ in 0..2000 {
+        for _ in 0..5000 {
             let mut request = Vec::new();
             grammar.request(&mut request);
             let verb = request.split(|byte| b" \n".contains(byte)).next().expect("a verb").to_vec();
@@ -171,7 +171,7 @@ mod tests {
                 verbs.insert(verb);
             }
         }
-        assert!(valid > 1200, "{valid} of 2000");
+        assert!(valid > 3000, "{valid} of 5000");
         assert_eq!(verbs.len(), usages().count(), "{verbs:?}");
     }
 }

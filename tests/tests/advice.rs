@@ -77,12 +77,21 @@ fn scripted(scripts: &'static [&str]) -> String {
         for script in scripts {
             let stream = listener.accept().unwrap().0;
             let mut requests = BufReader::new(&stream).lines().map_while(Result::ok);
-            requests.next();
+            // The scripts leave out the replies that only let lists show ids.
+            let next_request = &mut || {
+                while let Some(request) =
+                    requests.next().filter(|it| it == "ENABLE job-details" || it.starts_with("IDS"))
+                {
+                    let reply = if request.starts_with("IDS") { "END 0\n" } else { "ENABLED\n" };
+                    let _ = (&stream).write_all(reply.as_bytes());
+                }
+            };
+            next_request();
             for line in script.split_inclusive('\n') {
                 (&stream).write_all(line.as_bytes()).unwrap();
                 let ends_reply = ["ENABLED", "END", "ERR", "OK"].iter().any(|word| line.starts_with(word));
                 if ends_reply {
-                    requests.next();
+                    next_request();
                 }
             }
             let _ = stream.shutdown(std::net::Shutdown::Write);

@@ -146,11 +146,8 @@ fn p15_a_worker_goes_on_when_the_broker_is_killed_under_a_job() {
     gate.open();
     working.wait_for(|notice| matches!(notice, Notice::Retrying(_)));
     shop.start_broker();
-    working.wait_for(|notice| matches!(notice, Notice::LeaseLost { offset: 0, .. }));
     shop.wait_for_confirmed("send", 2);
-    let mut offsets: Vec<u64> = gate.came().iter().map(|(offset, _)| *offset).collect();
-    offsets.sort_unstable();
-    assert_eq!(offsets, [0, 0, 1]);
+    assert_eq!(gate.came(), [(0, 1), (1, 1)]);
     // It also stops without a broker.
     shop.broker = None;
     working.wait_for(|notice| matches!(notice, Notice::Retrying(_)));

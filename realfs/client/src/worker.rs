@@ -7,6 +7,7 @@ mod lease;
 mod notice;
 #[doc(hidden)]
 pub mod policy;
+mod presence;
 mod runs;
 mod slot;
 mod stopper;
@@ -20,11 +21,12 @@ use crate::error::Error;
 use crate::options::Options;
 use crate::transaction::Transaction;
 use handler::{HandlerPolicy, report_partial_queue};
-use policy::{DamageWatch, Policy, WorkerTerms};
+use policy::{DamageWatch, Policy, Presence, WorkerTerms};
 use runs::Runs;
 use slot::{Plan, Slot};
 use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
+use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io, panic, thread};
 
@@ -58,7 +60,7 @@ impl Worker {
             queue: queue.to_owned(),
             lease_ms: None,
             creates_queue: true,
-            lacks_queue: false.into(),
+            presence: Arc::default(),
             slots: 1,
             runs: Runs::default(),
             damage: DamageWatch::default(),
@@ -86,8 +88,9 @@ impl Worker {
         self
     }
 
-    /// Whether a queue that is missing at the start is created. With a misspelt name that runs every job of the topic again, so beside other queues it is
-    /// [reported](Notice::QueueCreated). With `false`, `run` fails with [`Code::NoGroup`](crate::Code::NoGroup) instead. Default: `true`.
+    /// Whether a queue that is missing at the start is created. With a misspelt name that runs every job of the topic
+    /// again, so beside other queues it is [reported](Notice::QueueCreated). With `false`, `run` fails with
+    /// [`Code::NoGroup`](crate::Code::NoGroup) instead. Default: `true`.
     pub fn create_queue(mut self, is_allowed: bool) -> Worker {
         self.plan.creates_queue = is_allowed;
         self
@@ -102,6 +105,12 @@ impl Worker {
     /// The handle that stops this worker, from another thread or from the handler.
     pub fn stopper(&self) -> Stopper {
         self.plan.stopper.clone()
+    }
+
+    /// For the policy of `run_with_policy`.
+    #[doc(hidden)]
+    pub fn presence(&self) -> Arc<Presence> {
+        self.plan.presence.clone()
     }
 
     /// Works until it is [stopped](Worker::stopper).

@@ -1,7 +1,7 @@
 //! The last hour, for the charts of the page. It is sampled also while no page is open, and kept only in memory.
 //!
-//! An hour has about 150 samples of 20 bytes or fewer for each topic and work queue, and METRICS lists a limited number of
-//! those.
+//! An hour has about 150 samples of 20 bytes or fewer for each topic and work queue, and METRICS lists a limited
+//! number of those.
 
 use super::access::Access;
 use crate::ages::{number, value};

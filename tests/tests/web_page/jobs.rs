@@ -170,7 +170,8 @@ fn the_page_shows_done_jobs_workers_and_what_keeps_going_wrong() {
         assert_eq!(slot.ask("RESERVE @orders bill 1 0 60000"), "END 0");
         slot
     });
-    let long = json!({"lines": (0..30).map(|line| json!({"article": line, "count": 1})).collect::<Value>()}).to_string();
+    let long =
+        json!({"lines": (0..30).map(|line| json!({"article": line, "count": 1})).collect::<Value>()}).to_string();
     for (offset, value) in [(3, long.as_str()), (4, "\0\u{1}a binary value of some length"), (5, "spins")] {
         let published = first.ask(&format!("PUBN @orders DURABLE {} id=order-{offset}\n{value}", value.len()));
         assert_eq!(published, format!("OK {offset} DURABLE"));

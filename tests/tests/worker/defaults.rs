@@ -30,7 +30,10 @@ fn p15_a_job_that_hangs_holds_one_slot_and_uses_one_delivery() {
     shop.publish(&["hangs"]);
     let hang = gate.handler();
     let working =
-        Working::start(shop.worker("send").concurrency(2), move |job| if job.value == b"ok" { Ok(()) } else { hang(job) });
+        Working::start(
+            shop.worker("send").concurrency(2),
+            move |job| if job.value == b"ok" { Ok(()) } else { hang(job) },
+        );
     let mut client = shop.client();
     client.enable_job_details();
     let counts = Mutex::new(client);

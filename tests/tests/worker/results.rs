@@ -84,12 +84,13 @@ fn p21_of_two_overlapping_runs_one_publishes() {
     for options in [Options::default(), named()] {
         let (shop, gate) = (shop_with_results(&[]), Arc::new(Gate::default()));
         shop.publish(&["a"]);
-        let working = Working::with_results(shop.worker("send").options(options).concurrency(2), gated(&gate));
+        let working = Working::with_results(shop.worker("send").options(options.clone()), gated(&gate));
         wait_until("a job", || gate.came().len() == 1);
+        let other = Working::with_results(shop.worker("send").options(options), gated(&gate));
         shop.client().steal(MAILS, "send", 0).unwrap();
         wait_until("a second run", || gate.came().len() == 2);
         gate.open();
-        let notices = working.stop();
+        let notices = [working.stop(), other.stop()].concat();
         assert!(matches!(notices[..], [Notice::LeaseLost { offset: 0, .. }]), "{notices:?}");
         assert_eq!((sent(&shop).len(), shop.queue("send").confirmed), (1, 1));
     }

@@ -108,7 +108,7 @@ impl Queues {
     fn of<'a>(&self, letter: &Message<'a>) -> Option<&'a [u8]> {
         let name = noted(letter, "group")?;
         let queue = self.by_name.get(name)?;
-        // The id is certain, whatever the clock did. The time is for a letter that a repair or an import has renumbered.
+        // The id is certain, whatever the clock did. The time is for a letter that a repair or import has renumbered.
         let is_its_own = letter.producer.is_some_and(|(producer, _)| producer == queue.letters_producer);
         (is_its_own || (letter.timestamp_ms > queue.created_ms && !self.is_older_than_topic(letter))).then_some(name)
     }

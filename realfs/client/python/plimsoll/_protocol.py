@@ -98,7 +98,7 @@ class Message(Located):
     """As in `Published`."""
     _log: str | None = field(default=None, repr=False, compare=False)
     id_text: str | None = field(default=None, repr=False, compare=False)
-    """The text that was its id, such as `order-77`, if that has at most 255 bytes. A dead letter and a retry keep it."""
+    """The text that was its id, such as `order-77`, up to 255 bytes. A dead letter and a retry keep it."""
 
     def _locate(self) -> tuple[Log, int]:
         return Log(self.partition, self._log), self.offset

@@ -99,8 +99,8 @@ class Shared:
     is_stopping: bool = False
     is_failing: bool = False
     """An outage is logged once, and not by every slot for every attempt."""
-    lacks_queue: bool = False
-    """The queue was deleted, and that was logged."""
+    seen_at: str | None = None
+    """The address of the broker that has last had the queue. `None`: it was deleted there."""
     is_partial: bool = False
     """Only some partitions have the queue, and that was logged."""
     has_damage: bool = False
@@ -179,9 +179,8 @@ class Slot:
                 raise
             # The queue may be gone now, and an older broker would create it at the next reserve.
             shared.read_at = -math.inf
-            if code == "NO_GROUP" and shared.has_opened and not shared.lacks_queue:
-                shared.lacks_queue = True
-                log.warning("%s was deleted; the worker waits until somebody creates it again", shared)
+            if code == "NO_GROUP" and shared.has_opened:
+                self._note_missing_queue()
             elif not shared.is_failing:
                 log.warning("%s: %s; the worker keeps trying", shared, error)
             shared.is_failing = True
@@ -189,9 +188,18 @@ class Slot:
             return []
         if shared.is_failing:
             log.info("%s: the worker gets jobs again", shared)
-        shared.is_failing = shared.lacks_queue = False
+        shared.is_failing, shared.seen_at = False, self._client.current_address
         self._begin_lease()
         return found
+
+    def _note_missing_queue(self) -> None:
+        shared = self._shared
+        if shared.seen_at == self._client.current_address:
+            shared.seen_at = None
+            log.warning("%s was deleted; the worker waits until somebody creates it again", shared)
+        elif shared.seen_at is not None:
+            # Another broker has taken over, and that can lose a young queue.
+            shared.has_opened = False
 
     async def _read_settings(self) -> dict[str, str]:
         shared = self._shared
@@ -224,7 +232,7 @@ class Slot:
     async def _open_queue(self) -> None:
         shared = self._shared
         opened = await self._client._ask(create_queue(shared.topic, shared.queue, "start", {}))
-        shared.has_opened = True
+        shared.has_opened, shared.seen_at = True, self._client.current_address
         was_partial, shared.is_partial = shared.is_partial, None in opened.offsets
         if shared.is_partial and not was_partial:
             log.warning("%s is missing in some partitions, so their jobs don't run; extend_queue adds it", shared)
@@ -348,8 +356,12 @@ class Slot:
     async def _tell_busy(self, job: Message, for_ms: int) -> None:
         """`_pass_over` makes up for a request that fails."""
         shared = self._shared
-        with suppress(PlimsollError):
+        try:
             await self._client._ask(busy(shared.topic, shared.queue, job, for_ms, shared.hung == shared.slots))
+            shared.seen_at = self._client.current_address
+        except PlimsollError as error:
+            if isinstance(error, Refused) and error.code == "NO_GROUP":
+                self._note_missing_queue()
 
     async def _extend(self, job: Message) -> None:
         await self._client.extend(self._shared.queue, job, self._lease_ms, topic=self._shared.topic)
@@ -408,8 +420,11 @@ class Slot:
         while True:
             try:
                 await request()
+                self._shared.seen_at = self._client.current_address
                 return True
             except PlimsollError as error:
+                if isinstance(error, Refused) and error.code == "NO_GROUP":
+                    self._note_missing_queue()
                 if isinstance(error, Refused) and error.code == "NOT_REPLICATED":
                     # The primary has settled the job, so a repetition would only be told that it is not reserved.
                     log.warning("%s: job %s is settled, but may run again after a takeover", self._shared, name)

@@ -3,7 +3,7 @@
 
 use super::delivery::{Delivery, HandlerError, Loss, Reject};
 use super::notice::Notice;
-use super::policy::{GiveBack, NoJob, Policy, Reservation};
+use super::policy::{Absence, GiveBack, NoJob, Policy, Reservation};
 use super::slot::{Failures, Plan, can_settle_later, is_temporary};
 use super::stopper::StopOnDrop;
 use crate::client::Client;
@@ -14,7 +14,7 @@ use crate::transaction::Transaction;
 use crate::wire::Message;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -59,11 +59,6 @@ impl<'a, H> HandlerPolicy<'a, H> {
         let _stop = StopOnDrop(plan.stopper.clone());
         Ok(HandlerPolicy { handler, plan, settings, failures: Failures::default(), has_rejected: false, _stop })
     }
-
-    fn note_success(&mut self) {
-        self.failures = Failures::default();
-        self.plan.lacks_queue.store(false, Ordering::Relaxed);
-    }
 }
 
 impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for HandlerPolicy<'_, H> {
@@ -83,10 +78,15 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
 
     fn on_no_job(&mut self, client: &mut Client, why: NoJob<Error>) -> Result<ControlFlow<()>, Error> {
         match why {
-            NoJob::Idle | NoJob::Gap => self.note_success(),
+            NoJob::Idle | NoJob::Gap => self.failures = Failures::default(),
             NoJob::Error(error) if error.is(Code::NoGroup) && self.plan.creates_queue => {
-                if !self.plan.lacks_queue.swap(true, Ordering::Relaxed) {
-                    (self.plan.report)(&Notice::QueueDeleted { queue: self.plan.queue.clone() });
+                match self.plan.presence.explain(client) {
+                    // After an error the next round tries again.
+                    Absence::Lost => drop(create_queue(client, self.plan)),
+                    Absence::Deleted { is_news: true } => {
+                        (self.plan.report)(&Notice::QueueDeleted { queue: self.plan.queue.clone() });
+                    }
+                    Absence::Deleted { is_news: false } => {}
                 }
                 thread::sleep(Duration::from_millis(WAIT_MS));
             }
@@ -99,7 +99,7 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
     }
 
     fn accept(&mut self, _log: &str, message: &Message<'_>) -> Delivery {
-        self.note_success();
+        self.failures = Failures::default();
         Delivery::of(message)
     }
 

@@ -2,6 +2,8 @@
 //! takes over.
 
 use super::notice::Notice;
+use super::presence::Presence;
+use super::slot::Plan;
 use crate::client::Client;
 use crate::error::{Code, Error};
 use crate::history::Fingerprint;
@@ -46,6 +48,7 @@ impl Origin {
 pub(super) struct Lease<'a> {
     origin: Origin,
     queue: &'a str,
+    presence: &'a Presence,
     job: Fingerprint,
     lease_ms: u64,
     /// The number of the last connection whose broker is known to have the job.
@@ -56,8 +59,9 @@ pub(super) struct Lease<'a> {
 
 impl<'a> Lease<'a> {
     /// For a job that the client has just reserved.
-    pub(super) fn new(client: &Client, origin: Origin, queue: &'a str, job: Fingerprint, lease_ms: u64) -> Lease<'a> {
-        Lease { origin, queue, job, lease_ms, connection: client.0.connections, extended: Instant::now() }
+    pub(super) fn new(client: &Client, origin: Origin, plan: &'a Plan, job: Fingerprint, lease_ms: u64) -> Lease<'a> {
+        let (queue, presence, connection) = (plan.queue.as_str(), &*plan.presence, client.0.connections);
+        Lease { origin, queue, presence, job, lease_ms, connection, extended: Instant::now() }
     }
 
     pub(super) fn origin(&self) -> &Origin {
@@ -78,7 +82,7 @@ impl<'a> Lease<'a> {
         self.extended.elapsed() >= Duration::from_millis(self.lease_ms)
     }
 
-    /// Asks the broker not to give this job to the worker for so long, because one of its slots runs it without a lease.
+    /// Asks the broker to keep this job from the worker for so long, because one of its slots runs it without a lease.
     pub(super) fn tell_busy(&mut self, client: &mut Client, for_ms: u64, fills_worker: bool) -> Result<(), Error> {
         let mut words = vec![Word::Name(self.queue), Word::Number(self.job.offset), Word::Number(for_ms)];
         words.extend(fills_worker.then_some(Word::Text("ALL")));
@@ -132,7 +136,10 @@ impl<'a> Lease<'a> {
         loop {
             let refusal = match self.check_job(client).and_then(|()| request(client, Some(&self.origin.log))) {
                 Err(error) if error.is(Code::BadName) => error,
-                result => return result,
+                result => {
+                    self.presence.note(client, result.as_ref().err());
+                    return result;
+                }
             };
             // If the topic has grown under the job, its only log has become its first partition.
             match client.partitions(&self.origin.log)?.into_iter().next() {

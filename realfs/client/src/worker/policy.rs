@@ -3,6 +3,7 @@
 //! This module is for that command. It can change in any release.
 
 pub use super::damage::DamageWatch;
+pub use super::presence::{Absence, Presence};
 pub use super::slot::is_temporary;
 
 use crate::client::Client;
@@ -22,8 +23,8 @@ pub trait Policy: Send {
     type Job: Send;
     /// Why the worker ends.
     type Error: From<Error> + Send;
-    /// Whether the job must end when the broker has not been reached for a whole lease. Otherwise the slot keeps trying,
-    /// because a broker that starts begins the lease anew.
+    /// Whether the job must end when the broker has not been reached for a whole lease. Otherwise the slot keeps
+    /// trying, because a broker that starts begins the lease anew.
     const ENDS_WITH_LEASE: bool;
 
     /// The terms of the next reservation. `None` ends this slot.

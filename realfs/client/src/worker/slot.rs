@@ -2,7 +2,7 @@
 
 use super::lease::{Lease, Origin};
 use super::notice::Notice;
-use super::policy::{DamageWatch, GiveBack, NoJob, Policy, Reservation, Settled};
+use super::policy::{DamageWatch, GiveBack, NoJob, Policy, Presence, Reservation, Settled};
 use super::runs::{Run, Runs};
 use super::stopper::Stopper;
 use crate::backoff::Backoff;
@@ -32,8 +32,7 @@ pub(super) struct Plan {
     /// `None`: that of the queue.
     pub(super) lease_ms: Option<u64>,
     pub(super) creates_queue: bool,
-    /// Its queue was deleted, and that was reported.
-    pub(super) lacks_queue: AtomicBool,
+    pub(super) presence: Arc<Presence>,
     pub(super) slots: usize,
     pub(super) runs: Runs,
     pub(super) damage: DamageWatch,
@@ -80,9 +79,16 @@ struct Reserved<'a, J> {
 impl<'a, P: Policy> Slot<'a, P> {
     /// Runs jobs until the worker stops, or the policy ends this slot.
     pub(super) fn work(mut self) -> Result<(), P::Error> {
+        self.plan.presence.begin(&self.client);
         while !self.plan.stopper.is_stopped() {
             let reserved = match self.policy.reservation(&mut self.client) {
-                Ok(Some(reservation)) => self.reserve(reservation),
+                Ok(Some(reservation)) => {
+                    let reserved = self.reserve(reservation);
+                    if !matches!(reserved, Err(NoJob::Error(_))) {
+                        self.plan.presence.note(&self.client, None);
+                    }
+                    reserved
+                }
                 Ok(None) => break,
                 Err(error) => Err(NoJob::Error(error)),
             };
@@ -118,7 +124,7 @@ impl<'a, P: Policy> Slot<'a, P> {
         let (deliveries, fingerprint) = (message.deliveries().unwrap_or(1), Fingerprint::of(&message));
         let run = runs.begin((message.partition, fingerprint));
         let job = (run.is_some() || !self.knows_busy).then(|| self.policy.accept(origin.log(), &message));
-        let mut lease = Lease::new(&self.client, origin, queue, fingerprint, reservation.lease_ms);
+        let mut lease = Lease::new(&self.client, origin, self.plan, fingerprint, reservation.lease_ms);
         let Some(job) = job else { return Err(self.pass_over(&mut lease)) };
         let deadline = reservation.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         Ok(Reserved { job, deliveries, lease, run, deadline })

@@ -53,8 +53,8 @@ fn watch(variable: &str) {
 pub(super) struct Watchdog(Option<Child>);
 
 impl Watchdog {
-    /// `variable` is the name of the mark in the commands' environment. Without /proc there is no watchdog, and only the
-    /// commands themselves end with this process.
+    /// `variable` is the name of the mark in the commands' environment. Without /proc there is no watchdog, and only
+    /// the commands themselves end with this process.
     pub(super) fn start(variable: &str) -> Watchdog {
         let mut command = Command::new("/proc/self/exe");
         command.arg0(NAME).arg(variable).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());

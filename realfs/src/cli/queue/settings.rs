@@ -225,7 +225,9 @@ pub(super) fn show(args: &ShowArgs) -> Result<(), Failure> {
     let mut table = Table::new(&["setting", "value"]);
     // The broker lists a timeout only if there is one.
     let timeout = held.iter().all(|(name, _)| name != "timeout-ms").then(|| ("timeout-ms".to_owned(), "0".to_owned()));
-    for (name, value) in held.into_iter().chain(timeout) {
+    let mut rows = Vec::from_iter(held.into_iter().chain(timeout));
+    rows.sort_by_key(|(name, _)| QUEUE_SETTINGS.iter().position(|row| row.name == name).unwrap_or(usize::MAX));
+    for (name, value) in rows {
         table.row(match QUEUE_SETTINGS.iter().find(|row| row.name == name) {
             Some(row) => [row.flag.to_owned(), for_people(row, &value)],
             None => [name, value],

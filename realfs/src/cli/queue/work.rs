@@ -14,7 +14,9 @@ use super::super::seek::seek_to;
 use super::super::stdout;
 use super::super::values;
 use super::terms::{Settings, Terms};
-use plimsoll_client::worker_policy::{DamageWatch, GiveBack, NoJob, Policy, Reservation, Settled, is_temporary};
+use plimsoll_client::worker_policy::{
+    Absence, DamageWatch, GiveBack, NoJob, Policy, Presence, Reservation, Settled, is_temporary,
+};
 use plimsoll_client::{Client, Code, Error, Message, Notice, Options, SeekTo, Stopper, Transaction, Worker};
 use plimsoll_core::engine::format::layout;
 use std::io::{self, Write};
@@ -36,8 +38,9 @@ Examples:
 
 The command is run by `sh -c`, with the message on its standard input, and PLIMSOLL_TOPIC, PLIMSOLL_GROUP, PLIMSOLL_OFFSET, \
 PLIMSOLL_PARTITION, PLIMSOLL_POSITION (the name of the job, such as 2:17), \
-PLIMSOLL_DELIVERIES, PLIMSOLL_TIME_MS, PLIMSOLL_ID, PLIMSOLL_KEY and for each header PLIMSOLL_HEADER_<name> (with _ for . and -) in its \
-environment. A key or header that has a zero byte or does not fit (128 KiB each) is left out with a warning; PLIMSOLL_OMITTED counts them.
+PLIMSOLL_DELIVERIES, PLIMSOLL_TIME_MS, PLIMSOLL_ID, PLIMSOLL_KEY and for each header PLIMSOLL_HEADER_<name> \
+(with _ for . and -) in its environment. \
+A key or header that has a zero byte or does not fit (128 KiB each) is left out with a warning; PLIMSOLL_OMITTED counts them.
 
 One worker takes jobs from all partitions. If there are several, PLIMSOLL_TOPIC names that of the job: orders#2.
 
@@ -48,8 +51,9 @@ is found before a message is reserved. At the shell's exit codes 126 (not execut
 
 While the command runs, its lease is extended, also across a restart of the broker. If the lease is lost (the \
 connection broke, the broker was away for longer, or `plimsoll queue steal`), another worker may have the message: the \
-command and all that it has started get SIGTERM, and SIGKILL ten seconds later. If the worker is killed, so are they. If the \
-broker's disk is too full to record that the message is done, the worker keeps the message and tries again until there is room.
+command and all that it has started get SIGTERM, and SIGKILL ten seconds later. If the worker is killed, \
+so are they. If the broker's disk is too full to record that the message is done, the worker keeps the message and \
+tries again until there is room.
 
 A message that is given back can be reserved again after a delay, which doubles with each delivery. The exit code and the end of standard \
 error are kept as its error. After as many deliveries as the setting max-deliveries of the queue or the topic says, it goes to the dead \
@@ -138,8 +142,7 @@ struct Shared {
     running: AtomicU64,
     /// Whether a slot has found or created the queue. No slot takes a message before a new queue is counted.
     has_opened: Mutex<bool>,
-    /// The queue was deleted since, and that was reported.
-    lacks_queue: AtomicBool,
+    presence: Arc<Presence>,
     /// So that only one slot warns of partitions that lack the queue.
     scope_check: Once,
     /// So that only one slot says that the queue is paused.
@@ -194,7 +197,7 @@ pub(super) fn run(args: Args) -> i32 {
         stopper: worker.stopper(),
         running: AtomicU64::new(0),
         has_opened: Mutex::new(false),
-        lacks_queue: AtomicBool::new(false),
+        presence: worker.presence(),
         scope_check: Once::new(),
         pause_notice: Once::new(),
         damage: DamageWatch::default(),
@@ -339,7 +342,6 @@ impl Policy for CommandPolicy<'_> {
 
     fn accept(&mut self, log: &str, message: &Message<'_>) -> Task {
         self.was_full = false;
-        self.shared.lacks_queue.store(false, Ordering::Relaxed);
         self.shared.running.fetch_add(1, Ordering::AcqRel);
         Task::new(&self.args.at.topic, log, Some(&self.args.group), message)
     }
@@ -472,13 +474,18 @@ impl<'a> CommandPolicy<'a> {
         Ok(())
     }
 
-    /// The queue was deleted. If the worker ended, a service manager would start it again, and it would create the queue.
+    /// If the worker ended after a deletion, a service manager would start it again, and it would create the queue.
     fn await_queue(&mut self, client: &mut Client) -> Result<(), Failure> {
         let Args { group, no_create, at, .. } = self.args;
-        if *no_create || self.has_waited_enough() {
+        let absence = self.shared.presence.explain(client);
+        if *no_create || (absence != Absence::Lost && self.has_waited_enough()) {
             return Err(first_use::no_queue(client, &at.topic, group));
         }
-        if !self.shared.lacks_queue.swap(true, Ordering::Relaxed) {
+        if absence == Absence::Lost {
+            (*self.shared.has_opened.lock().expect("no slot panics"), self.settings_read) = (false, None);
+            return Ok(());
+        }
+        if absence == (Absence::Deleted { is_news: true }) {
             let advice = "waiting until `plimsoll queue create` makes it again";
             complain("queue work", format_args!("{group} was deleted from topic {}; {advice}", at.topic));
         }
@@ -496,7 +503,6 @@ impl<'a> CommandPolicy<'a> {
 
     fn on_idle(&mut self, client: &mut Client) -> ControlFlow<()> {
         self.was_full = false;
-        self.shared.lacks_queue.store(false, Ordering::Relaxed);
         if !self.has_waited_enough() {
             if let Ok(mut held_back) = self.shared.held_back.try_lock() {
                 held_back.tell_if_stuck(client);

@@ -93,7 +93,7 @@ struct Choice {
 
 schema!(Choice as "FailedChoice", {"oneOf": [
     only_field("all", json!({"const": true})),
-    only_field("id", json!({"type": "string", "minLength": 1, "description": "The id with which the job was published"})),
+    only_field("id", json!({"type": "string", "minLength": 1, "description": "The id of the job, as published"})),
     {
         "type": "object",
         "description": "Those that match every field",

@@ -1,4 +1,5 @@
-//! The latest jobs that a queue has confirmed: when, after how many deliveries, and on which worker. They are not stored.
+//! The latest jobs that a queue has confirmed: when, after how many deliveries, and on which worker.
+//! They are not stored.
 
 use crate::engine::api::DoneJob;
 use crate::engine::budget::account::Reservation;

@@ -44,7 +44,7 @@ impl Queue {
         has_asked.then(|| caller.holder()).flatten().map(|holder| KeptLease::new(holder, lease_ms))
     }
 
-    /// Gives the caller those of these jobs that it had before a restart, or on a connection whose end is not known yet.
+    /// Gives the caller those of these jobs that it had before a restart, or on a connection whose end is not known.
     #[cold]
     pub(super) fn take_up(&mut self, caller: &Caller, jobs: &[Offset]) {
         let Some(holder) = caller.holder() else { return };

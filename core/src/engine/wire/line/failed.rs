@@ -18,7 +18,8 @@ const LETTERS_MAX: u64 = 1000;
 pub(super) static VERBS: [Verb; 4] = [
     Verb {
         name: "FAILED",
-        usage: "FAILED [@topic] <group>|* <from offset> <max messages> [since-creation] [key=<key>] [id=<id>] [text=<text>]",
+        usage: "FAILED [@topic] <group>|* <from offset> <max messages> [since-creation] [key=<key>] [id=<id>] \
+                [text=<text>]",
     },
     Verb { name: "RETRY", usage: "RETRY [@topic] <group>|* <offset>…|all [key=<key>] [id=<id>] [text=<text>]" },
     Verb { name: "DROP", usage: "DROP [@topic] <group>|* <offset>…|all [key=<key>] [id=<id>] [text=<text>]" },
