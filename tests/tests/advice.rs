@@ -152,14 +152,14 @@ fn a_json_list_is_printed_as_its_parts_arrive() {
         ),
         (
             "pending",
-            &["ENABLED\nPARTITION name=default index=0\nEND 1\n\
-                 PENDING 4 deliveries=1 state=ready\nEND 1\nERR STOPPING now\n"],
+            &["ENABLED\nPARTITION name=default index=0\nEND 1\nENABLED\n\
+                 PENDING 4 deliveries=1 state=ready\nEND 1\nPARTITION name=default index=0\nEND 1\nERR STOPPING now\n"],
             r#""offset":4"#,
         ),
         (
             "scheduled",
             &["ENABLED\nPARTITION name=default index=0\nEND 1\n\
-                 WAITING 4 state=scheduled at=9\nEND 1\nERR STOPPING now\n"],
+                 WAITING 4 state=scheduled at=9\nEND 1\nPARTITION name=default index=0\nEND 1\nERR STOPPING now\n"],
             r#""offset":4"#,
         ),
     ];

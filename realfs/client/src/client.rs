@@ -133,7 +133,7 @@ macro_rules! client {
 
             /// For the broker's HTTP API. It holds from the next request on.
             #[doc(hidden)]
-            pub fn introduce_worker(&mut self, terms: &crate::worker_policy::WorkerTerms<'_>) {
+            pub fn introduce_worker(&mut self, terms: &crate::worker_terms::WorkerTerms<'_>) {
                 self.0.introduce_worker(terms);
             }
 

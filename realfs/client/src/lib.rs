@@ -206,6 +206,7 @@ mod transaction;
 mod transport;
 pub mod wire;
 mod worker;
+mod worker_terms;
 
 pub use admin::{GroupStatus, Hello, Measured, ScrubStatus, TopicStatus, TopicSummary};
 pub use cause::Cause;

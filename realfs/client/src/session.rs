@@ -10,7 +10,7 @@ use crate::options::Options;
 use crate::socket::{OpenError, Socket};
 use crate::transport::Transport;
 use crate::wire::{Batch, BatchParser, Progress, Word, encode_request, expect_reply, parse_number, unexpected};
-use crate::worker::policy::WorkerTerms;
+use crate::worker_terms::WorkerTerms;
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};

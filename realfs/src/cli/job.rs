@@ -223,6 +223,6 @@ fn details(step: &JobStep) -> String {
         _ => {}
     }
     let error = step.error.as_ref().or(step.reason.as_ref());
-    parts.extend(error.map(|error| format!("last error: {}", super::queue::brief(error))));
+    parts.extend(error.map(|error| format!("last error: {}", super::job_error::brief(error))));
     if parts.is_empty() { "-".to_owned() } else { parts.join(", ") }
 }

@@ -22,6 +22,7 @@ mod held_back;
 mod hints;
 mod import;
 mod job;
+mod job_error;
 mod pair;
 mod pair_command;
 mod partitions;

@@ -15,6 +15,7 @@ mod work;
 use super::escape;
 use super::failure::{Failure, Unreplicated, complain, exit_code, output, say};
 use super::hints;
+use super::job_error::brief;
 use super::partitions::{self, Log, needs_positions};
 use super::place::TopicAddress;
 use super::positions::MessageName;
@@ -177,21 +178,6 @@ const PENDING: [Column<WithId<PendingStatus>>; 10] = [
 
 fn text(value: Option<String>) -> String {
     value.unwrap_or_else(|| "-".to_owned())
-}
-
-/// The gist of a long error. That of `queue work` begins with the exit code, and ends with the command's last words. Others say in their
-/// first line what has happened.
-pub(super) fn brief(error: &str) -> String {
-    const HEAD: usize = 13;
-    const TAIL: usize = 46;
-    let is_of_command = error.starts_with("exit code") || error.starts_with("signal");
-    let error = if is_of_command { error } else { error.lines().next().unwrap_or_default() };
-    let chars: Vec<char> = error.chars().collect();
-    match chars.len() > HEAD + 1 + TAIL {
-        true if !is_of_command => chars[..HEAD + TAIL].iter().chain(&['…']).collect(),
-        true => chars[..HEAD].iter().chain(&['…']).chain(&chars[chars.len() - TAIL..]).collect(),
-        false => error.to_owned(),
-    }
 }
 
 fn pending(PendingArgs { group, paging }: &PendingArgs) -> Result<(), Failure> {

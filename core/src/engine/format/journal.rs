@@ -9,12 +9,10 @@
 
 use super::frame::LogId;
 use super::kept_lease::KeptLease;
+pub use super::offset_run::OffsetRun;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
-
-/// Consecutive offsets: the first one, and how many there are.
-pub type OffsetRun = (u64, u32);
 
 /// Why a message became a dead letter: what happened after its last delivery.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

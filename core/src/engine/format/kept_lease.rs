@@ -3,7 +3,7 @@
 //! It stands where a pending message has the time at which it is due, and is negative. To an earlier release that is a
 //! time long ago, so it delivers the job again as it always did. That is why this needs no feature of the format.
 
-use super::journal::OffsetRun;
+use super::offset_run::OffsetRun;
 use core::hash::Hasher;
 use core::num::NonZeroI64;
 use siphasher::sip::SipHasher24;

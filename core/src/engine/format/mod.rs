@@ -35,6 +35,7 @@ pub mod message;
 pub mod names;
 mod nulls;
 pub mod offset_file;
+mod offset_run;
 pub(crate) mod offset_tally;
 pub(crate) mod old_primary;
 pub(crate) mod packed;

@@ -3,8 +3,9 @@
 
 use super::delivery::{Delivery, HandlerError, Loss, Reject};
 use super::notice::Notice;
+use super::plan::Plan;
 use super::policy::{Absence, GiveBack, NoJob, Policy, Reservation};
-use super::slot::{Failures, Plan, can_settle_later, is_temporary};
+use super::slot::{Failures, can_settle_later, is_temporary};
 use super::stopper::StopOnDrop;
 use crate::client::Client;
 use crate::error::{Code, Error};

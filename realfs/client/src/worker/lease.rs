@@ -2,8 +2,8 @@
 //! takes over.
 
 use super::notice::Notice;
+use super::plan::Plan;
 use super::presence::Presence;
-use super::slot::Plan;
 use crate::client::Client;
 use crate::error::{Code, Error};
 use crate::history::Fingerprint;

@@ -5,11 +5,12 @@
 pub use super::damage::DamageWatch;
 pub use super::presence::{Absence, Presence};
 pub use super::slot::is_temporary;
+pub use crate::worker_terms::WorkerTerms;
 
 use crate::client::Client;
 use crate::error::Error;
 use crate::transaction::Transaction;
-use crate::wire::{Message, percent};
+use crate::wire::Message;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -68,30 +69,6 @@ pub trait Policy: Send {
     /// They stop all slots.
     fn on_settled(&mut self, _client: &mut Client, _settled: Settled) -> Result<(), Self::Error> {
         Ok(())
-    }
-}
-
-/// How a connection works on jobs.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct WorkerTerms<'a> {
-    /// For lists, in place of its address.
-    pub name: Option<&'a str>,
-    /// Its leases outlast a restart of the broker, for a connection with this token or with its consumer's name.
-    pub token: Option<u64>,
-    /// Its reservations don't create a missing queue.
-    pub creates_no_queue: bool,
-}
-
-impl WorkerTerms<'_> {
-    pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut request = b"WORKER".to_vec();
-        if let Some(name) = self.name {
-            request.extend_from_slice(b" name=");
-            percent::encode_name(&mut request, name);
-        }
-        request.extend(self.token.iter().flat_map(|token| format!(" token={token}").into_bytes()));
-        request.extend_from_slice(if self.creates_no_queue { b" no-create\n" } else { b"\n" });
-        request
     }
 }
 

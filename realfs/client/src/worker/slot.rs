@@ -2,9 +2,9 @@
 
 use super::lease::{Lease, Origin};
 use super::notice::Notice;
-use super::policy::{DamageWatch, GiveBack, NoJob, Policy, Presence, Reservation, Settled};
-use super::runs::{Run, Runs};
-use super::stopper::Stopper;
+use super::plan::Plan;
+use super::policy::{GiveBack, NoJob, Policy, Reservation, Settled};
+use super::runs::Run;
 use crate::backoff::Backoff;
 use crate::cause::Cause;
 use crate::client::Client;
@@ -24,21 +24,6 @@ const AFTER_TIMEOUT: Duration = Duration::from_millis(50);
 /// How often a slot tells the broker of a job that it runs without a lease, and for how long that holds.
 const BUSY_INTERVAL: Duration = Duration::from_secs(1);
 const BUSY_MS: u64 = 5000;
-
-/// What the slots of a worker share.
-pub(super) struct Plan {
-    pub(super) topic: Option<String>,
-    pub(super) queue: String,
-    /// `None`: that of the queue.
-    pub(super) lease_ms: Option<u64>,
-    pub(super) creates_queue: bool,
-    pub(super) presence: Arc<Presence>,
-    pub(super) slots: usize,
-    pub(super) runs: Runs,
-    pub(super) damage: DamageWatch,
-    pub(super) report: Box<dyn Fn(&Notice) + Send + Sync>,
-    pub(super) stopper: Stopper,
-}
 
 /// Failures of one request in a row.
 #[derive(Default)]

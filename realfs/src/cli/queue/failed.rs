@@ -2,13 +2,14 @@
 
 use super::super::failure::{Failure, complain, say};
 use super::super::hints;
+use super::super::job_error::brief;
 use super::super::partitions::Log;
 use super::super::place::TopicAddress;
 use super::super::positions::MessageName;
 use super::super::table::{Column, When};
 use super::ids::Ids;
 use super::paging::{Entry, Paging, job_column};
-use super::{brief, text};
+use super::text;
 use crate::letters::{Letter, Source};
 use clap::ArgGroup;
 use plimsoll_client::{Client, Error, Failed, Position};

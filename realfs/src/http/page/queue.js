@@ -5,7 +5,7 @@ import { broker, jobs } from "./broker.js";
 import { queueCharts, recall } from "./charts.js";
 import { address, el, facts, heading, named, show, trail } from "./dom.js";
 import { failedIn, failedList, failedVersion } from "./failed.js";
-import { age, count, duration, many, moment, position } from "./format.js";
+import { age, count, duration, many, moment } from "./format.js";
 import { deleteButton, extendButton, pauseButton } from "./group-actions.js";
 import { jobActions } from "./job-actions.js";
 import { jobLink, jobSearch } from "./job.js";
