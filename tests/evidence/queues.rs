@@ -55,7 +55,9 @@ pub(crate) fn endless_aborts(run: &Run) -> String {
     let mut broker = run.broker(&data, &[]);
     for (topic, held, bound) in [("alone", 0, BYTES_MAX), ("leased", HOLDERS.0 * HOLDERS.1, BYTES_MAX_WITH_LEASES)] {
         let mut client = run.connect(&broker);
-        assert_eq!(client.ask(&format!("CREATE @{topic}")), format!("CREATED {topic}"));
+        // Without a limit of deliveries the broker would make the job wait.
+        let created = client.ask(&format!("CREATE @{topic} max-deliveries={}", 2 * ROUNDS));
+        assert_eq!(created, format!("CREATED {topic}"));
         let mut producer = Connection::open(broker.address());
         for _ in 0..=held / 500 {
             producer.send(format!("PUB @{topic} DURABLE job\n").repeat(500));

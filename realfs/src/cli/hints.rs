@@ -44,7 +44,11 @@ pub(super) fn tell_of_letters_without_queue(client: &mut Client, verb: &str, top
     gone.retain(|name| queues.iter().all(|queue| queue.group != *name) || !has_letters(client, name));
     for name in gone.iter().take(NAMES_MAX) {
         let advice = "use `queue redrive` or `queue discard`";
-        complain(verb, format_args!("dead letters of {name} were left, because that work queue is gone; {advice}"));
+        let why = match queues.iter().any(|queue| queue.group == *name) {
+            true => "they are of an earlier work queue of that name",
+            false => "that work queue is gone",
+        };
+        complain(verb, format_args!("dead letters of {name} were left, because {why}; {advice}"));
     }
 }
 

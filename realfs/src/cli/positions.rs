@@ -57,7 +57,8 @@ impl FromStr for MessageName {
         if let Ok(offset) = text.parse() {
             return Ok(MessageName { partition: None, offset });
         }
-        text.parse::<Position>().map(Into::into).map_err(|_| "write PARTITION:OFFSET, such as 2:17, or an offset")
+        let advice = "write PARTITION:OFFSET, such as 2:17, or an offset; `plimsoll job` finds that of an id or a key";
+        text.parse::<Position>().map(Into::into).map_err(|_| advice)
     }
 }
 

@@ -90,8 +90,9 @@ pub(crate) struct Args {
     headers: Vec<(Vec<u8>, Vec<u8>)>,
     #[command(flatten)]
     later: Later,
-    /// An id for one message, such as order-17. A message with an id that the topic remembers is a duplicate and is not stored, whatever
-    /// its content. It remembers the last 100,000 for a day (dedup-texts, dedup-age)
+    /// An id for one message, such as order-17. A message with an id that its partition remembers is a duplicate and is
+    /// not stored, whatever its value. It remembers the last 100,000 for a day (dedup-texts, dedup-age). A key chooses
+    /// the partition, so repeat the key too
     #[arg(long, value_name = "TEXT", conflicts_with_all = ["producer", "once", "batch"], value_parser = clap::builder::NonEmptyStringValueParser::new())]
     id: Option<String>,
     /// Publish batches of this many messages. The broker stores all messages of a batch or none. A batch has fewer messages if the input

@@ -25,6 +25,21 @@ fn p15_a_job_runs_once_across_a_stop_and_a_kill_of_the_broker() {
 }
 
 #[test]
+fn p15_a_worker_that_stops_together_with_the_broker_confirms_its_job() {
+    let (mut shop, gate) = (Shop::start(&[]), Arc::new(Gate::default()));
+    shop.publish(&["a"]);
+    let working = Working::start(shop.worker("send"), gate.handler());
+    wait_until("a job", || !gate.came().is_empty());
+    working.stopper.stop();
+    assert!(shop.broker.take().unwrap().stop().success());
+    gate.open();
+    thread::sleep(Duration::from_secs(7));
+    shop.start_broker();
+    working.stop();
+    assert_eq!(shop.queue("send").confirmed, 1);
+}
+
+#[test]
 fn p15_a_job_that_hangs_holds_one_slot_and_uses_one_delivery() {
     let (shop, gate) = (Shop::start(&[("timeout-ms", "100"), ("max-deliveries", "2")]), Arc::new(Gate::default()));
     shop.publish(&["hangs"]);
@@ -64,6 +79,8 @@ fn p15_a_job_that_hangs_gets_no_second_slot_after_a_restart() {
     wait_until("idle slots", || shop.queue("send").waiting == 2);
     thread::sleep(Duration::from_millis(300));
     assert_eq!(gate.came().len(), 1);
+    working.stopper.stop();
+    working.wait_for(|notice| matches!(notice, Notice::StopWaits { offset: 0, .. }));
     gate.open();
     working.stop();
 }

@@ -37,10 +37,12 @@ SETTINGS_AGE = 5.0
 FIRST_DAMAGE_CHECK = 2.0
 """The broker finds damage when it reads a job, so the first reservations come before the first check."""
 DAMAGE_CHECK_INTERVAL = 15.0
-PATIENCE_AT_STOP = 5.0
-"""A lease can be long, and a stop must not wait so long for a broker that is away."""
+PATIENCE_AT_STOP = 30.0
+"""A deployment may restart the broker too, so a stop waits for it for one lease, but for no longer than this."""
 SILENT_WAIT = 5.0
 """A job that waits longer for room is logged."""
+SILENT_OUTAGE = 1.0
+"""So is one that waits longer for the broker, because no slot may be free to tell of the outage."""
 FIRST_RETRY_MS = 1000
 LONGEST_RETRY_MS = 60_000
 SUMMARY_BYTES = 400
@@ -346,8 +348,13 @@ class Slot:
         if shared.hung == shared.slots:
             text = "%s: jobs that have timed out or were lost hold every slot (%s), so no other job runs; %s"
             log.error(text, shared, shared.slots, "let the handler ask should_stop, or restart the worker")
+        has_told_of_stop = False
         try:
             while not running.done():
+                if shared.is_stopping and not has_told_of_stop:
+                    has_told_of_stop = True
+                    text = "%s: the stop waits for the handler of job %s, whose result no longer counts; %s"
+                    log.warning(text, shared, _name(job, job.offset), "a second signal ends the worker at once")
                 await self._tell_busy(job, BUSY_MS)
                 await asyncio.wait([running], timeout=BUSY_INTERVAL)
         finally:
@@ -439,11 +446,15 @@ class Slot:
                     return False
                 may_have_lease = not isinstance(error, Refused) or error.code not in ("NOT_RESERVED", "NO_GROUP")
                 deadline = self._lease_end if is_running else math.inf
-                deadline = min(deadline, begun + PATIENCE_AT_STOP if self._shared.is_stopping else math.inf)
+                if self._shared.is_stopping:
+                    deadline = min(deadline, begun + PATIENCE_AT_STOP, begun + self._lease_ms / 1000)
                 if not (may_have_lease and _is_temporary(error) and time.monotonic() < deadline):
                     log.warning("%s: the lease of job %s is lost, so it may run again: %s", self._shared, name, error)
                     return False
                 is_full = isinstance(error, Refused) and error.code in FULL
+                if not is_full and not self._shared.is_failing and time.monotonic() - begun > SILENT_OUTAGE:
+                    self._shared.is_failing = True
+                    log.warning("%s: %s; the worker keeps trying", self._shared, error)
                 if is_full and not has_warned and time.monotonic() - begun > SILENT_WAIT:
                     has_warned = True
                     log.warning("%s: job %s waits for room: %s; the worker keeps trying", self._shared, name, error)

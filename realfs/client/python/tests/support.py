@@ -46,6 +46,9 @@ class Case(unittest.TestCase):
                         if line.startswith(b"ENABLE"):
                             self.wfile.write(enable)
                             continue
+                        if line.startswith(b"WORKER"):
+                            self.wfile.write(b"OK\n")
+                            continue
                         if line.startswith(b"TX "):
                             line += self.rfile.read(int(line.split()[2]) + 1)
                         requests.append(line + self.rfile.readline() if line.startswith(b"PUB") else line)

@@ -26,6 +26,18 @@ class Threads(WorkerCase):
         [done] = self.client.done("q")
         self.assertTrue(done.worker.endswith(f":{os.getpid()}"))
 
+    def test_p15_a_worker_that_stops_together_with_the_broker_confirms_its_job(self):
+        self.client.publish("x")
+        running = self.work(self.hold)
+        wait_until(lambda: self.started)
+        self.worker.stop()
+        self.broker.kill()
+        self.gate.set()
+        time.sleep(6)
+        self.broker.start()
+        running.result(PATIENCE)
+        self.assertEqual(self.count("confirmed"), 1)
+
     def test_a_deleted_queue_stays_deleted(self):
         self.client.publish_batch(["x"] * 1000)
         self.work(lambda job: self.started.append(job.offset), concurrency=4)
@@ -83,6 +95,8 @@ class HungThreads(WorkerCase):
         self.client.publish("hangs too")
         self.wait_for_log("hold every slot")
         wait_until(lambda: self.count("stuckWorkers") == 1)
+        self.worker.stop()
+        self.wait_for_log("the stop waits for the handler of job 0")
 
     def test_the_handler_gets_the_id(self):
         def handle(job):
@@ -90,6 +104,7 @@ class HungThreads(WorkerCase):
             raise Reject("no")
 
         self.client.publish("x", id="order 77")
+        self.client.create_queue("q")
         self.work(handle)
         wait_until(lambda: self.client.failed("q"))
         self.assertEqual(self.client.retry("q", id="order 77"), 1)

@@ -93,8 +93,9 @@ class Threads(WorkerCase):
 
     def test_of_two_runs_only_the_one_with_the_lease_publishes(self):
         self.client.publish("a")
-        running = self.work(self.echo, self.connect(consumer="named"), concurrency=2, lease_ms=3_600_000)
+        self.work(self.echo, self.connect(consumer="first"), lease_ms=3_600_000)
         wait_until(lambda: self.started)
+        running = self.work(self.echo, self.connect(consumer="second"), lease_ms=3_600_000)
         self.connect().claim("q", idle_ms=0, lease_ms=1)
         wait_until(lambda: len(self.started) == 2)
         self.gate.set()

@@ -26,8 +26,8 @@ const SETTINGS_LAST: Duration = Duration::from_secs(1);
 /// The delays of a failed job in a queue without `retry-ms`, which would deliver it again at once.
 const RETRY_FIRST_MS: u64 = 1000;
 const RETRY_LONGEST_MS: u64 = 60_000;
-/// How often a worker that is stopping tries to settle a job: for about five seconds.
-const ATTEMPTS_AT_STOP: u32 = 9;
+/// A deployment may restart the broker too, so a stop waits for it for one lease, but for no longer than this.
+const PATIENCE_AT_STOP: Duration = Duration::from_secs(30);
 
 pub(super) struct HandlerPolicy<'a, H> {
     handler: &'a H,
@@ -37,6 +37,8 @@ pub(super) struct HandlerPolicy<'a, H> {
     failures: Failures,
     /// The handler has failed its last job for good.
     has_rejected: bool,
+    /// When the first attempt to settle the latest job has failed.
+    settling_since: Instant,
     /// Whatever ends one slot ends the others too, even a panic in the program's `on_notice`.
     _stop: StopOnDrop,
 }
@@ -58,7 +60,8 @@ impl<'a, H> HandlerPolicy<'a, H> {
         // A lease must see each new connection before a request is sent on it.
         client.0.replaces_closed = false;
         let _stop = StopOnDrop(plan.stopper.clone());
-        Ok(HandlerPolicy { handler, plan, settings, failures: Failures::default(), has_rejected: false, _stop })
+        let (failures, settling_since) = (Failures::default(), Instant::now());
+        Ok(HandlerPolicy { handler, plan, settings, failures, has_rejected: false, settling_since, _stop })
     }
 }
 
@@ -117,7 +120,11 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
     }
 
     fn repeats(&mut self, error: &Error, failures: u32) -> bool {
-        can_settle_later(error) && (!self.plan.stopper.is_stopped() || failures < ATTEMPTS_AT_STOP)
+        if failures == 0 {
+            self.settling_since = Instant::now();
+        }
+        let patience = PATIENCE_AT_STOP.min(Duration::from_millis(self.settings.lease_ms));
+        can_settle_later(error) && (!self.plan.stopper.is_stopped() || self.settling_since.elapsed() < patience)
     }
 }
 

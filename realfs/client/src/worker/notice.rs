@@ -37,6 +37,12 @@ pub enum Notice {
         /// How many slots it has.
         slots: usize,
     },
+    /// The worker was stopped, and waits for a handler whose job it has lost.
+    #[non_exhaustive]
+    StopWaits {
+        /// The job.
+        offset: u64,
+    },
     /// The worker's queue was deleted. It waits until somebody creates it again, because a new queue would run all jobs
     /// of the topic once more.
     #[non_exhaustive]
@@ -76,7 +82,7 @@ pub enum Notice {
     InPartition {
         /// The partition of those offsets.
         partition: u32,
-        /// [`Notice::Failed`], [`Notice::LeaseLost`], [`Notice::TimedOut`] or [`Notice::Gap`].
+        /// [`Notice::Failed`], [`Notice::LeaseLost`], [`Notice::TimedOut`], [`Notice::StopWaits`] or [`Notice::Gap`].
         notice: Box<Notice>,
     },
     /// The broker can't read some jobs of the queue. They wait until a copy heals them, or the topic is repaired.
@@ -104,6 +110,9 @@ impl fmt::Display for Notice {
                 "jobs that have timed out or were lost hold every slot ({slots}), so no other job runs; let the \
                  handler ask should_stop, or restart the worker"
             ),
+            Notice::StopWaits { offset } => {
+                write!(f, "the stop waits for the handler of offset {offset}, whose result no longer counts")
+            }
             Notice::QueueDeleted { queue } => {
                 write!(f, "{queue:?} was deleted; the worker waits until somebody creates it again")
             }

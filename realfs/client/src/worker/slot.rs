@@ -179,10 +179,13 @@ impl<'a, P: Policy> Slot<'a, P> {
     /// Waits for a handler that has lost its job. Meanwhile the worker's other slots must not get that job, or one that
     /// hangs would take them all. Errors are ignored, because [`Slot::pass_over`] makes up for a missed request.
     fn await_handler(client: &mut Client, plan: &Plan, lease: &mut Lease<'_>, ended: &Receiver<()>) {
-        let mut hung = None;
+        let (mut hung, mut has_told_of_stop) = (None, false);
         while ended.recv_timeout(BUSY_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             if hung.is_none() && hung.insert(plan.runs.note_hung()).number == plan.slots {
                 (plan.report)(&Notice::Stuck { slots: plan.slots });
+            }
+            if plan.stopper.is_stopped() && !std::mem::replace(&mut has_told_of_stop, true) {
+                (plan.report)(&lease.origin().locate(Notice::StopWaits { offset: lease.offset() }));
             }
             let _ = lease.tell_busy(client, BUSY_MS, plan.runs.hung() == plan.slots);
         }

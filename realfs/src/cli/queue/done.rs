@@ -1,6 +1,6 @@
 //! `plimsoll queue done`: the latest jobs that were confirmed.
 
-use super::super::failure::Failure;
+use super::super::failure::{Failure, complain};
 use super::super::place::TopicAddress;
 use super::super::shown::Shown;
 use super::super::table::{Column, Table, When};
@@ -72,6 +72,9 @@ pub(super) fn list(Args { group, max, shown, at }: &Args) -> Result<(), Failure>
             rows.extend(WithId::ask(client, log, own.cloned().collect())?);
         }
         rows.sort_by_key(|job| Reverse(job.at_ms));
+        if rows.is_empty() && !shown.json {
+            complain("queue done", "none is known since the broker's start; `plimsoll job` tells of earlier jobs");
+        }
         match shown.json {
             true => writeln!(out, "{}", escape::json(&rows.iter().map(Entry::object).collect::<Value>()))?,
             false => Table::of(&columns, &rows, shown.wide).print(out)?,

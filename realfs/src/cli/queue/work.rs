@@ -432,8 +432,11 @@ impl Policy for CommandPolicy<'_> {
                     ),
                 );
             }
-            // The next reservation tells of that.
-            Some(error) if error.is(Code::NoGroup) => {}
+            // The next reservation tells what the worker does about it.
+            Some(error) if error.is(Code::NoGroup) => {
+                let name = run.task.name.describe();
+                complain("queue work", format_args!("{name}: its queue is gone, so the job has ended unconfirmed"));
+            }
             Some(error) => self.go_on_after(client, error)?,
             None => {}
         }

@@ -194,7 +194,8 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u
     let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let parts = text.split_once(':').filter(|(producer, sequence)| is_number(producer) && is_number(sequence));
     let id = parts.and_then(|(producer, sequence)| Some((producer.parse().ok()?, sequence.parse().ok()?)));
-    id.map(Some).ok_or_else(|| de::Error::custom(format!("an id is <producer>:<sequence>, not {text:?}")))
+    let advice = "send a text as the header Idempotency-Key";
+    id.map(Some).ok_or_else(|| de::Error::custom(format!("an id is <producer>:<sequence>, not {text:?}; {advice}")))
 }
 
 /// Publish a message, or several of which all are stored or none

@@ -365,7 +365,8 @@ impl Queue {
             count => format!(" (and {count} more)"),
         };
         let message = format!(
-            "offset {first}{more} is not reserved by {} in work queue {}; {consequence}; its lease may have run out",
+            "offset {first}{more} is not reserved by {} in work queue {}; {consequence}; its lease may have run out, \
+             or ended with a confirmation, a timeout or a restart",
             consumer.as_sender(),
             self.name
         );

@@ -330,6 +330,10 @@ fn note_refusal(exchange: &Exchange, key: (TopicPartition, u64), sequence: u32, 
         [NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE];
     let connection = &mut *exchange.connection.borrow_mut();
     if let Some(earlier) = connection.refused.get_mut(&key) {
+        // A batch that has waited for copies can fail after those behind it, and changes nothing for them.
+        if sequence < earlier.first {
+            return;
+        }
         // A producer that repeats this batch without the first has given that one up, and must learn of the gap.
         let is_behind = earlier.last < sequence;
         if failure.code == OUT_OF_ORDER_SEQUENCE_NUMBER && is_behind && RETRIABLE.contains(&earlier.code) {
