@@ -47,7 +47,7 @@ impl Content {
     }
 
     /// The same for one that may keep the text of its id.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn with_id_text(
         attributes: Attributes,
         nulls: &Nulls,
@@ -58,11 +58,14 @@ impl Content {
         if !value.is_empty() && nulls.is_empty() && id_text.is_none() {
             return Content::Message { attributes, value };
         }
-        let head = attributes.head(id);
+        Content::single(&attributes.head(id), nulls, &value, id_text)
+    }
+
+    fn single(head: &Head<'_>, nulls: &Nulls, value: &Body, id_text: Option<&[u8]>) -> Content {
         // The fields have a count, and each a tag and a length.
         let fields_bytes = 5 + id_text.map_or(0, <[u8]>::len);
         let mut single = Batch::with_capacity(Batch::MESSAGE_BYTES + head.bytes() + fields_bytes + value.len());
-        single.push_with_id_text(&head, nulls, id_text, value.len(), |out| {
+        single.push_with_id_text(head, nulls, id_text, value.len(), |out| {
             value.pieces().iter().for_each(|piece| out.extend_from_slice(piece));
         });
         Content::Single(single)

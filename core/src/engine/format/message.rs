@@ -204,7 +204,7 @@ impl Head<'_> {
         self.encode_with(out, &Nulls::NONE, None, self.sent_ms.is_some());
     }
 
-    #[inline]
+    #[inline(always)]
     fn encode_with(&self, out: &mut Vec<u8>, nulls: &Nulls, id_text: Option<&[u8]>, has_fields: bool) {
         if let Some((id, sequence)) = self.producer {
             out.extend_from_slice(&id.to_be_bytes());
