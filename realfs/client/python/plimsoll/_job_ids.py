@@ -83,6 +83,9 @@ def settle(
         return (yield from engine.ask(jobs.settle(verb, topic, queue, selection, has_partitions)))
     if any(part is not None for part in selection):
         raise ValueError("id= names the job alone; leave out jobs=, offsets=, key= and text=")
+    # Older jobs, and the later ones of a batch, are only found in the topic. This comes first, or it could find a retry
+    # that has failed again meanwhile.
+    steps = yield from _steps(engine, topic, id, search=False)
     count = 0
     try:
         # A letter has the text, also after its job was removed from the topic.
@@ -92,8 +95,8 @@ def settle(
         # The broker is older than these texts.
         if refused.code != "BAD_REQUEST":
             raise
-    # Older jobs, and the later ones of a batch, are only found in the topic.
-    steps = yield from _steps(engine, topic, id, search=count == 0)
+    if count == 0 and not steps:
+        steps = yield from _steps(engine, topic, id, search=True)
     failed = [it.position for it in steps if it.state == "failed" and not it.is_settled and queue in (None, it.queue)]
     if failed and has_partitions:
         count += yield from engine.ask(jobs.settle(verb, topic, queue, selection._replace(jobs=failed), True))

@@ -212,7 +212,7 @@ class Threads(WorkerCase):
         settings = "CONFIGURED lease-ms=600000 retry-ms=0"
         job = "GAP 0 5\nMSGX 5 1 time=1 deliveries=1\nx\nEND 1"
         sent = self.script("OPENED 0 old", settings, job, "ERR DISK_FULL full", "EXTENDED 5", "CONFIRMED 1")
-        self.work(lambda job: self.worker.stop(), self.connect()).result(PATIENCE)
+        self.work(lambda job: self.worker.stop(), self.connect(), topic="default").result(PATIENCE)
         self.assertEqual(self.logged, ["queue q of topic default: jobs 0 to 4 were removed before they were done"])
         self.assertEqual(sent[3:], [b"CONFIRM @default q 5\n", b"EXTEND @default q 5 600000\n", b"CONFIRM @default q 5\n"])
 
