@@ -107,7 +107,8 @@ excuses! {
     LostDeliveryCount, "lost-delivery-count",
         "After a power loss, a halt, damage or a lost disk, or without room, the delivery count may be too low";
     /// The leases from before such a fault. A kill, a stop and a switch-over excuse none.
-    LostLease, "lost-lease", "a power loss, a halt, damage, a full disk or an unplanned takeover may end such a lease";
+    LostLease, "lost-lease",
+        "a power loss, a halt, damage, a lost or full disk, or an unplanned takeover may end such a lease";
     /// The jobs that existed while the disk was full.
     LostReason, "lost-reason", "Without room, a restart can also lose the reason that a worker gave for a failure.";
     /// The requests that were sent while there was no such room.

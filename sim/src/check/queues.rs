@@ -3,6 +3,7 @@
 //! and the last one comes alone.
 
 use super::{durability, offsets};
+use crate::clients::ALL_REDIS;
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
@@ -36,7 +37,9 @@ pub(super) fn delivered(history: &mut History, sent: &OpenRequest, op: QueueOp, 
     if let (QueueOp::Reserve { lease_ms, .. }, false) = (op, sent.is_contested) {
         let after = |ms: u64| sent.at_ns + ms * 1_000_000;
         let deadline_ns = history.timeouts_ms.get(&job.queue).map_or(u64::MAX, |timeout_ms| after(*timeout_ms));
-        let until_ns = after(lease_ms).min(deadline_ns);
+        // Redis's consumers get the queue's lease, once a client has set it.
+        let of_queue_ms = if ALL_REDIS.contains(&sent.client) { job.queue.lease_ms_min() } else { u64::MAX };
+        let until_ns = after(lease_ms.min(of_queue_ms)).min(deadline_ns);
         let lease = Lease { client: sent.client, granted, until_ns, deadline_ns, spans_restart: false };
         known.leases.insert((job.queue, job.offset), lease);
     }
@@ -181,6 +184,19 @@ pub(crate) fn lasting_jobs(history: &History, client: usize) -> BTreeSet<(usize,
         jobs.extend(own.map(|((queue, offset), _)| (log, *queue, *offset)));
     }
     jobs
+}
+
+/// How many jobs of a queue its consumers may have. A start that lacks the record of a lease's end keeps that lease.
+pub(super) fn held_max(history: &History, log: usize, queue: Queue) -> usize {
+    let known = &history.logs[log];
+    let may_be_kept = |offset: u64, deliveries: &Deliveries| {
+        history.has_lasting_leases
+            && deliveries.answered < history.process.started
+            && known.cells.may_be(Cell::Done(queue, offset), NONE, history.process.started)
+    };
+    let kept = known.deliveries.iter().filter(|((_, offset), deliveries)| may_be_kept(*offset, deliveries));
+    let jobs = known.taken.keys().chain(kept.map(|(job, _)| job));
+    BTreeSet::from_iter(jobs.filter(|(of, _)| *of == queue)).len()
 }
 
 /// Whether a client certainly has a job, which nothing has removed or finished.

@@ -209,7 +209,7 @@ fn has_cause_in_log(
         }
         // Messages that wait for a retry don't count. Without other requests it is known how many consumers have.
         (Refusal::QueueFull, LogOp::Queue(Queue::Stream, _)) if history.is_undisturbed(sent) => {
-            known.taken.keys().filter(|(queue, _)| *queue == Queue::Stream).count() >= config.pending_max as usize
+            queues::held_max(history, log, Queue::Stream) >= config.pending_max as usize
         }
         (Refusal::QueueFull, LogOp::Queue(..)) => history.end_max(log) >= u64::from(config.pending_max),
         (Refusal::NeedsPartition, _) if !sent.call.is_for_topic => {

@@ -56,6 +56,8 @@ pub(crate) const KAFKA: usize = 2;
 pub(crate) const ALL_KAFKA: [usize; 3] = [KAFKA, 5, 6];
 /// The clients that can ask that their leases outlast a restart.
 pub(crate) const WORKERS: [usize; 3] = [LINE, 3, 11];
+/// The Redis clients that have rights.
+pub(crate) const ALL_REDIS: [usize; 2] = [REDIS, 4];
 /// The first client that names whole topics.
 pub(crate) const TOPICS: usize = 10;
 
