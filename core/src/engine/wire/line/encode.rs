@@ -22,13 +22,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
 /// The same, with the fields that a connection has asked for.
 pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
     match reply {
-        Reply::Published { offset, level, batch } => {
-            number(out, "OK ", *offset);
-            text(out, " ", level.as_str());
-            if let Some(count) = batch {
-                number(out, " ", *count);
-            }
-        }
+        Reply::Published { offset, level, batch } => published(out, *offset, *level, *batch),
         Reply::Acked { committed, level } => with_level(out, "ACKED ", *committed, *level),
         Reply::Found { offset } => number(out, "FOUND ", *offset),
         Reply::Sought { offset } => number(out, "SOUGHT ", *offset),
@@ -675,6 +669,19 @@ fn with_level(out: &mut Vec<u8>, before: &str, value: u64, level: Option<Level>)
     number(out, before, value);
     if let Some(level) = level {
         text(out, " ", level.as_str());
+    }
+}
+
+/// It stands apart, because the compiler inlines nothing more into a function as large as [`encode_for`].
+#[inline(never)]
+fn published(out: &mut Vec<u8>, offset: u64, level: Level, batch: Option<u32>) {
+    let mut digits = itoa::Buffer::new();
+    out.extend_from_slice(b"OK ");
+    out.extend_from_slice(digits.format(offset).as_bytes());
+    out.push(b' ');
+    out.extend_from_slice(level.as_str().as_bytes());
+    if let Some(count) = batch {
+        number(out, " ", count);
     }
 }
 
