@@ -226,6 +226,17 @@ fn the_commands_take_an_id_and_show_it_and_an_export_keeps_it() {
 }
 
 #[test]
+fn an_id_that_is_too_long_to_keep_is_told_and_still_found() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    let says = |words: String| says(broker.address(), &words);
+    says("queue create q".to_owned());
+    assert!(!says(format!("pub x --id {}", "a".repeat(255))).contains("only its hash"));
+    assert!(says(format!("pub x --id {}", "a".repeat(256))).contains("only its hash was stored"));
+    assert!(says(format!("queue cancel q --id {}", "a".repeat(256))).starts_with("cancelled "));
+}
+
+#[test]
 fn the_api_takes_ids_keeps_leases_and_lists_done_jobs() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);

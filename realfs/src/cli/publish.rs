@@ -21,6 +21,7 @@ use outlet::Outlet;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Client, Code, Error, Hello, Level, Options, Publication, Publisher, Summary};
 use plimsoll_core::engine::format::layout::DEFAULT_TOPIC;
+use plimsoll_core::engine::format::message::ID_TEXT_BYTES_MAX;
 use plimsoll_core::engine::settings::{SETTINGS, Setting};
 use report::Report;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -260,6 +261,10 @@ fn conclude(args: &Args, report: &Report, failure: Option<Failure>) -> i32 {
         report.warn_about_window(args.batch.unwrap_or(1));
     } else if summary.repeated > 0 && !args.once && args.id.is_none() {
         complain("pub", format_args!("{} messages were repeated and may be stored twice", summary.repeated));
+    }
+    if summary.stored > 0 && args.id.as_ref().is_some_and(|id| id.len() > ID_TEXT_BYTES_MAX) {
+        let what = format!("the id has more than {ID_TEXT_BYTES_MAX} bytes, so only its hash was stored");
+        complain("pub", format_args!("{what}; --id finds the message, but no list and no worker shows the text"));
     }
     report.explain_repeats();
     report.warn_about_level();
