@@ -12,8 +12,12 @@ RULES = [
     "is only a partition",
     # OpenAPI can't say that parameters exclude each other.
     "send only one of",
+    "give either this, an id or a key",
     # Whether a bare offset is enough depends on the topic.
     "has several partitions",
+    "each with its own offsets and groups",
+    # So does the least number of partitions.
+    "their number can only grow",
     # An offset is refused with `extend` only if the queue exists already.
     "extend needs start, end or time",
     # The clock decides where a queue can begin.

@@ -245,6 +245,10 @@ fn the_api_takes_ids_keeps_leases_and_lists_done_jobs() {
         let (status, _, answer) = request(page, &line, &[("Content-Type", "application/json")], &body.to_string());
         (status, answer)
     };
+    let document: Value = get(&page, "/v1/openapi.json").parse().unwrap();
+    for schema in ["Cancel", "Promote"] {
+        assert_eq!(document["components"]["schemas"][schema]["oneOf"][2], json!({"required": ["id"]}));
+    }
     assert_eq!(post(&page, "reserve", json!({"no_create": true})).0, 404);
     assert_eq!(post(&page, "reserve", json!({})).0, 200);
     for id in ["a", "b", "c"] {

@@ -19,7 +19,7 @@ struct JobName {
     #[param(value_type = Position, required = false)]
     position: Option<Position>,
     /// Instead of the position: the id with which it was published
-    #[param(required = false, nullable = false)]
+    #[param(required = false, nullable = false, min_length = 1)]
     id: Option<String>,
     /// Instead of the position: its key. The whole topic is read for that
     #[param(required = false, nullable = false)]

@@ -84,14 +84,15 @@ pub(super) fn complete(mut document: OpenApi) -> OpenApi {
             *schema = raw(keywords);
         }
     }
-    // Nor that a request names its messages in one of two ways.
+    // Nor that a request names its messages in only one way.
     for schema in components.schemas.values_mut() {
         for names in [["position", "offset"], ["positions", "offsets"]] {
             let mut keywords = json!(schema);
             let is_required =
                 keywords["required"].as_array().is_some_and(|required| required.contains(&json!(names[1])));
             if !is_required && names.iter().all(|name| keywords["properties"].get(name).is_some()) {
-                keywords["oneOf"] = json!(names.map(|name| json!({"required": [name]})));
+                let ways = names.into_iter().chain(keywords["properties"].get("id").map(|_| "id"));
+                keywords["oneOf"] = ways.map(|name| json!({"required": [name]})).collect();
                 *schema = raw(keywords);
             }
         }
