@@ -115,6 +115,8 @@ pub(crate) struct ProcessConditions {
     pub(crate) had_io_error: bool,
     pub(crate) is_stopping: bool,
     pub(crate) has_named_limit: bool,
+    /// It may still hold `--replicate direct` from an earlier pair, whatever its own settings say.
+    pub(crate) may_hold_direct: bool,
     pub(crate) has_lost_replies: bool,
     /// One of them was for a move of an ordered group.
     pub(crate) has_lost_move: bool,
