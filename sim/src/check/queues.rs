@@ -40,7 +40,8 @@ pub(super) fn delivered(history: &mut History, sent: &OpenRequest, op: QueueOp, 
         // Redis's consumers get the queue's lease, once a client has set it.
         let of_queue_ms = if ALL_REDIS.contains(&sent.client) { job.queue.lease_ms_min() } else { u64::MAX };
         let until_ns = after(lease_ms.min(of_queue_ms)).min(deadline_ns);
-        let lease = Lease { client: sent.client, granted, until_ns, deadline_ns, spans_restart: false };
+        let lease =
+            Lease { client: sent.client, granted, until_ns, deadline_ns, spans_restart: false, awaits_client: false };
         known.leases.insert((job.queue, job.offset), lease);
     }
     let entry = known.entries[&job.offset];
@@ -57,6 +58,12 @@ pub(super) fn sent(history: &mut History, operation: &Operation) {
         && matches!(op, QueueOp::Reserve { .. } | QueueOp::Claim { .. } | QueueOp::Take { .. })
     {
         *history.logs[log].unlisted_deliveries.entry(queue).or_default() += 1;
+    }
+    if let Operation::Log(log, LogOp::Queue(queue, QueueOp::Confirm { offset } | QueueOp::Reject { offset })) =
+        *operation
+        && let Some(lease) = history.logs[log].leases.get_mut(&(queue, offset))
+    {
+        lease.awaits_client = false;
     }
 }
 
@@ -172,7 +179,9 @@ pub(super) fn lease(history: &History, Job { log, queue, offset }: Job, since: M
 /// The broker ends, and this client has asked that its leases outlast that.
 pub(crate) fn leases_last(history: &mut History, client: usize) {
     for lease in history.logs.iter_mut().flat_map(|log| log.leases.values_mut()) {
-        lease.spans_restart |= lease.client == client;
+        if lease.client == client {
+            (lease.spans_restart, lease.awaits_client) = (true, true);
+        }
     }
 }
 
@@ -180,7 +189,7 @@ pub(crate) fn leases_last(history: &mut History, client: usize) {
 pub(crate) fn lasting_jobs(history: &History, client: usize) -> BTreeSet<(usize, Queue, u64)> {
     let mut jobs = BTreeSet::new();
     for (log, known) in history.logs.iter().enumerate() {
-        let own = known.leases.iter().filter(|(_, lease)| lease.client == client && lease.spans_restart);
+        let own = known.leases.iter().filter(|(_, lease)| lease.client == client && lease.awaits_client);
         jobs.extend(own.map(|((queue, offset), _)| (log, *queue, *offset)));
     }
     jobs

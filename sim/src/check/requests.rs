@@ -97,7 +97,7 @@ pub(crate) fn interrupted(history: &mut History, moment: Moment) {
 pub(crate) fn disconnected(history: &mut History, client: usize) {
     let now = history.tick();
     for log in &mut history.logs {
-        log.leases.retain(|_, lease| lease.client != client || lease.spans_restart);
+        log.leases.retain(|_, lease| lease.client != client || lease.awaits_client);
         log.group_users.entry(client).and_modify(|until| *until = now.min(*until));
         log.fetched.remove(&client);
         log.batch_to_retry.remove(&client);

@@ -85,6 +85,8 @@ pub(crate) struct Lease {
     pub(crate) deadline_ns: u64,
     /// The process that has granted it has ended, and its client has asked that leases outlast that.
     pub(crate) spans_restart: bool,
+    /// Its client has named the job in no request since, so the end of its present connection does not end the lease.
+    pub(crate) awaits_client: bool,
 }
 
 /// What the replies have said about the deliveries of a job.
