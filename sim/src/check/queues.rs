@@ -3,7 +3,6 @@
 //! and the last one comes alone.
 
 use super::{durability, offsets};
-use crate::clients::ALL_REDIS;
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
@@ -37,8 +36,8 @@ pub(super) fn delivered(history: &mut History, sent: &OpenRequest, op: QueueOp, 
     if let (QueueOp::Reserve { lease_ms, .. }, false) = (op, sent.is_contested) {
         let after = |ms: u64| sent.at_ns + ms * 1_000_000;
         let deadline_ns = history.timeouts_ms.get(&job.queue).map_or(u64::MAX, |timeout_ms| after(*timeout_ms));
-        // Redis's consumers get the queue's lease, once a client has set it.
-        let of_queue_ms = if ALL_REDIS.contains(&sent.client) { job.queue.lease_ms_min() } else { u64::MAX };
+        let gets_queues_lease = history.clients_without_own_lease.contains(&sent.client);
+        let of_queue_ms = if gets_queues_lease { job.queue.lease_ms_min() } else { u64::MAX };
         let until_ns = after(lease_ms.min(of_queue_ms)).min(deadline_ns);
         let lease =
             Lease { client: sent.client, granted, until_ns, deadline_ns, spans_restart: false, awaits_client: false };

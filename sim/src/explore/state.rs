@@ -249,6 +249,7 @@ impl World {
         history.has_total_capacity = config.total_capacity_bytes > 0;
         let has_queues = plan.with(Feature::Jobs, 1) + plan.with(Feature::Queues, 1) > 0;
         history.has_lasting_leases = dice.percent_aside("leases outlast a restart", if has_queues { 50 } else { 0 });
+        history.clients_without_own_lease = &clients::ALL_REDIS;
         history.xadd_replicated = config.xadd_replicated;
         let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
         machine.mutant = mutant.and_then(Mutant::of_copies);

@@ -84,6 +84,8 @@ pub(crate) struct History {
     pub(crate) has_id_texts: bool,
     /// Some clients ask that their leases outlast a restart.
     pub(crate) has_lasting_leases: bool,
+    /// They get the lease of a queue, once that is set, as Redis's consumers do.
+    pub(crate) clients_without_own_lease: &'static [usize],
     /// The last moment at which the broker may have taken the disk for full.
     pub(crate) last_full: Option<Moment>,
     pub(crate) excuses: excuses::Excuses,
