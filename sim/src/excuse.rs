@@ -106,9 +106,6 @@ excuses! {
     /// The next delivery of each job that was delivered before. A kill, a stop and a switch-over excuse none.
     LostDeliveryCount, "lost-delivery-count",
         "After a power loss, a halt, damage or a lost disk, or without room, the delivery count may be too low";
-    /// The leases from before such a fault. A kill, a stop and a switch-over excuse none.
-    LostLease, "lost-lease",
-        "a power loss, a halt, damage, a lost or full disk, or an unplanned takeover may end such a lease";
     /// The jobs that existed while the disk was full.
     LostReason, "lost-reason", "Without room, a restart can also lose the reason that a worker gave for a failure.";
     /// The requests that were sent while there was no such room.
@@ -141,6 +138,12 @@ excuses! {
     VanishedFile, "vanished-file", "If a directory or a file that is being written vanishes, the broker may halt";
     /// Nothing: a successor goes on after a late claim of the old broker. Released programs can name this row.
     LateClaim, "late-claim", "The machine that has claimed the store last.";
+
+    // ---- later rows: released programs may rely on the numbers of those above ----
+
+    /// The kept leases from before the fault. A kill, a stop and a switch-over excuse none.
+    LostLease, "lost-lease",
+        "a power loss, a halt, damage, a lost or full disk, or an unplanned takeover may end such a lease";
 }
 
 impl Excuse {
@@ -188,6 +191,11 @@ impl Obligations {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn released_rows_keep_their_numbers() {
+        assert_eq!(Excuse::ForgottenProducer as usize, 29, "add new rows at the end of the table");
+    }
 
     #[test]
     fn each_excuse_quotes_the_promises() {
