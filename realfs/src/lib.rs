@@ -15,6 +15,7 @@ mod json;
 mod letters;
 mod owner;
 mod printed_lines;
+mod queue_settings;
 mod replay;
 pub mod server;
 mod text;

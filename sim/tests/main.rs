@@ -68,6 +68,7 @@ mod partitions;
 mod pausing;
 mod producers;
 mod properties;
+mod queue_limits;
 mod queues;
 mod reading;
 mod recovery;

@@ -178,6 +178,7 @@ pages_with_commands! {
     commands_of_stores: "docs/stores.md",
     commands_of_transactions: "docs/transactions.md",
     commands_of_tutorial: "docs/tutorial.md",
+    commands_of_web_workers: "docs/web-workers.md",
     commands_of_work_queues: "docs/work-queues.md",
 }
 
@@ -194,12 +195,13 @@ fn consoles_of(page: &Path) -> Vec<Block> {
 }
 
 /// A word in a command, and the need of `tests/needs/table` that a page with this word has.
-const NEEDS: [(&str, &str); 7] = [
+const NEEDS: [(&str, &str); 8] = [
     ("power-loss", "fuse"),
     ("redis-cli", "redis-cli"),
     ("curl", "curl"),
     ("openssl", "openssl"),
     ("python3", "python3"),
+    ("node ", "node"),
     ("--release", "release"),
     ("./tests/", "tools"),
 ];
@@ -232,13 +234,14 @@ fn run_page(page: &Path) {
 /// One shell runs all commands of a page, so that `&` and `%1` work as in a reader's terminal. Commands that use files
 /// of the repository run in its root, all others in an empty directory.
 ///
-/// Free ports are used instead of 7717 and 7718. `plimsoll` reads them from environment variables.
+/// Free ports are used instead of 7717, 7718 and 7780. `plimsoll` reads the first two from environment variables.
 struct Shell {
     child: Child,
     stdin: ChildStdin,
     lines: Receiver<String>,
     port: u16,
     page_port: u16,
+    app_port: u16,
     commands: usize,
     work: PathBuf,
     _scratch: tempfile::TempDir,
@@ -253,7 +256,7 @@ impl Shell {
         let built = binary().parent().expect("a folder");
         let path = std::env::var("PATH").expect("there is a PATH");
         let path = format!("{}:{}:{path}", programs.display(), built.display());
-        let (port, page_port) = (lasting_port(), lasting_port());
+        let (port, page_port, app_port) = (lasting_port(), lasting_port(), lasting_port());
         let address = format!("127.0.0.1:{port}");
         let work = scratch.path().join("work");
         std::fs::create_dir(&work).expect("an empty directory");
@@ -288,7 +291,7 @@ impl Shell {
                 }
             }
         });
-        let mut shell = Shell { child, stdin, lines, port, page_port, commands: 0, work, _scratch: scratch };
+        let mut shell = Shell { child, stdin, lines, port, page_port, app_port, commands: 0, work, _scratch: scratch };
         shell.tell("exec 2>&1");
         shell.tell(&format!("root={}", workspace().display()));
         shell
@@ -299,7 +302,14 @@ impl Shell {
     }
 
     fn with_free_ports(&self, line: &str) -> String {
-        line.replace("7717", &self.port.to_string()).replace("7718", &self.page_port.to_string())
+        let ports = [("7717", self.port), ("7718", self.page_port), ("7780", self.app_port)];
+        let (mut replaced, mut rest) = (String::new(), line);
+        // In one pass, because a free port can have the digits of another.
+        while let Some((at, port)) = ports.iter().filter_map(|(usual, free)| Some((rest.find(usual)?, free))).min() {
+            replaced += &format!("{}{port}", &rest[..at]);
+            rest = &rest[at + 4..];
+        }
+        replaced + rest
     }
 
     /// Runs the commands of a block, and returns their number.

@@ -226,6 +226,33 @@ fn the_commands_take_an_id_and_show_it_and_an_export_keeps_it() {
 }
 
 #[test]
+fn p26_a_limit_is_shown_and_a_worker_with_wait_outlasts_it() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    let says = |words: &str| says(broker.address(), words);
+    says("topic create t --partitions 3");
+    says("queue create q @t");
+    assert!(says("queue create q @t --rate 1").contains("already exists, with --rate off"));
+    let put = request(
+        &page,
+        "PUT /v1/topics/t/queues/q",
+        &[("Content-Type", "application/json")],
+        r#"{"settings":{"rate":1}}"#,
+    );
+    assert_eq!(put.0, 409);
+    says("queue alter q @t --rate 1 --rate-period 1h");
+    says("pub @t a b c d");
+    assert!(says("queue work q @t --exec true --count 1").starts_with("1 confirmed"));
+    let list = says("queue list @t");
+    assert!(list.contains("limited by") && list.contains("  rate"), "{list}");
+    wait_until("measured", || {
+        get(&page, "/metrics").lines().any(|it| it.starts_with("plimsoll_queue_limited") && it.ends_with(" 2"))
+    });
+    says("queue alter q @t --rate-period 300ms");
+    assert!(says("queue work q @t --exec true --wait 0s").starts_with("3 confirmed"));
+}
+
+#[test]
 fn an_id_that_is_too_long_to_keep_is_told_and_still_found() {
     let data = tempfile::tempdir().unwrap();
     let broker = Broker::start(data.path(), &[]);

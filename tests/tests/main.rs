@@ -66,4 +66,5 @@ mod topic_requests;
 mod torn_tail;
 mod transactions;
 mod web_page;
+mod web_worker;
 mod worker;

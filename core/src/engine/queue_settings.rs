@@ -36,6 +36,12 @@ setting_table! {
     TimeoutMs: "timeout-ms", "timeout", TIME, MS_MAX, 0;
     /// How long Redis's consumers keep a job. Setting the lease sets this to lease
     RedisLease: "redis-lease", "redis-lease", Unit::Words(&["max-lease", "lease"]), 1, 0;
+    /// How many jobs may run at the same time, in all partitions and workers together
+    Concurrency: "concurrency", "concurrency", Unit::Or("off", &Unit::Count), 1_000_000, 0;
+    /// How many jobs may begin in a second, or in the rate-period, in all partitions and workers together
+    Rate: "rate", "rate", Unit::Or("off", &Unit::Count), 1_000_000, 0;
+    /// The time for which the rate counts
+    RatePeriodMs: "rate-period-ms", "rate-period", Unit::Milliseconds, 86_400_000, 1000;
     /// Only for the tests of this crate
     #[cfg(test)]
     Test: "test-ms", "test", TIME, MS_MAX, 7;

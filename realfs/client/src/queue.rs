@@ -60,6 +60,8 @@ pub struct QueueStatus {
     pub hung: u64,
     /// The workers whose slots are all held by such runs.
     pub stuck_workers: u64,
+    /// The setting for which ready jobs wait: `concurrency` or `rate`.
+    pub limited_by: Option<String>,
 }
 
 /// A message that was reserved at least once and is not confirmed.
@@ -319,6 +321,7 @@ fn queue(rest: &[u8]) -> Option<QueueStatus> {
         failing: fields.number("failing").unwrap_or(0),
         hung: fields.number("hung").unwrap_or(0),
         stuck_workers: fields.number("stuckWorkers").unwrap_or(0),
+        limited_by: fields.text("limitedBy"),
         paused: fields.get("paused").is_some(),
     })
 }

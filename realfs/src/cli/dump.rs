@@ -8,7 +8,7 @@ use plimsoll_core::engine::damage::salvage::{Piece, Salvage, Unreadable};
 use plimsoll_core::engine::format::backlog;
 use plimsoll_core::engine::format::commit_record;
 use plimsoll_core::engine::format::frame::{Frame, Kind, LogId, PREFIX_BYTES, Salt};
-use plimsoll_core::engine::format::journal::{OffsetRun, Operation, PendingDeadLetter};
+use plimsoll_core::engine::format::journal::{NOT_BEGUN, OffsetRun, Operation, PendingDeadLetter};
 use plimsoll_core::engine::format::kept_lease::KeptLease;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::message::Message;
@@ -426,6 +426,9 @@ fn operation_fields(operation: Operation) -> Vec<(&'static str, Value)> {
             let mut fields = vec![("operation", "confirm".into()), ("messages", runs(confirmed))];
             fields.extend(mark.map(|_| ("cancelled", true.into())));
             fields
+        }
+        Operation::Abort { offset, due_ms: NOT_BEGUN } => {
+            vec![("operation", "release".into()), ("message", offset.into())]
         }
         Operation::Abort { offset, due_ms } => {
             let name = if KeptLease::from_due_ms(due_ms).is_some() { "extend" } else { "abort" };

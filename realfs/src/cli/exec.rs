@@ -8,7 +8,7 @@ pub(super) mod watchdog;
 pub(crate) use task::Task;
 
 use super::failure::{Failure, complain};
-use super::signals;
+use super::signals::StopRequests;
 use family::Family;
 use memchr::memchr;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -21,7 +21,6 @@ use std::ops::ControlFlow;
 use std::os::fd::OwnedFd;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -41,7 +40,7 @@ pub(crate) struct Runner {
     script: String,
     adds_newline: bool,
     prints_to_stderr: bool,
-    signals: Arc<AtomicU64>,
+    stop_requests: StopRequests,
     /// The variable that marks the processes of a run with its number. A command can be a worker with its own.
     mark: String,
     runs: AtomicU64,
@@ -55,20 +54,11 @@ impl Runner {
         // SAFETY: this installs no handler, and replaces none of ours.
         unsafe { libc::signal(libc::SIGCHLD, libc::SIG_DFL) };
         let mark = format!("PLIMSOLL_RUN_{:016X}", RandomState::new().hash_one(()));
-        let runner = Runner {
-            verb,
-            script: script.to_owned(),
-            adds_newline,
-            prints_to_stderr: false,
-            signals: Arc::default(),
-            watchdog: Watchdog::start(&mark),
-            mark,
-            runs: AtomicU64::new(0),
-        };
-        check(script).map_err(|error| runner.cannot_run(error))?;
-        let count = runner.signals.clone();
-        signals::take(move || _ = count.fetch_add(1, Ordering::AcqRel)).map_err(|error| runner.cannot_run(error))?;
-        Ok(runner)
+        let watchdog = Watchdog::start(&mark);
+        let stop_requests =
+            check(script).and_then(|()| StopRequests::take()).map_err(|error| cannot_run(script, error))?;
+        let (script, runs) = (script.to_owned(), AtomicU64::new(0));
+        Ok(Runner { verb, script, adds_newline, prints_to_stderr: false, stop_requests, mark, runs, watchdog })
     }
 
     /// Chooses whether the command's output goes to standard error.
@@ -76,14 +66,8 @@ impl Runner {
         Runner { prints_to_stderr, ..self }
     }
 
-    /// After the first signal no further command should start.
-    pub(crate) fn is_stopping(&self) -> bool {
-        self.signals.load(Ordering::Acquire) >= 1
-    }
-
-    /// After the second signal running commands are terminated.
-    pub(crate) fn is_hurried(&self) -> bool {
-        self.signals.load(Ordering::Acquire) >= 2
+    pub(crate) fn stop_requests(&self) -> &StopRequests {
+        &self.stop_requests
     }
 
     /// Runs the command to its end. Meanwhile it calls `tick`, which can have it terminated. Fails if the command can't be run.
@@ -97,7 +81,7 @@ impl Runner {
         task: &Task,
         mut tick: impl FnMut() -> ControlFlow<()>,
     ) -> Result<(ExitStatus, String), Failure> {
-        let (tee, pipe) = Tee::start().map_err(|error| self.cannot_run(error))?;
+        let (tee, pipe) = Tee::start().map_err(|error| cannot_run(&self.script, error))?;
         let status = self.run_watched(task, pipe.into(), &mut tick);
         let end = tee.finish(|| _ = tick());
         Ok((self.judge(task, status)?, end))
@@ -114,11 +98,7 @@ impl Runner {
             },
             Err(error) => error.to_string(),
         };
-        Err(self.cannot_run(format_args!("{reason}, at {}", task.name.describe())))
-    }
-
-    fn cannot_run(&self, reason: impl Display) -> Failure {
-        Failure::Usage(format!("cannot run `{}`: {reason}; check --exec", self.script))
+        Err(cannot_run(&self.script, format_args!("{reason}, at {}", task.name.describe())))
     }
 
     fn run_watched(&self, task: &Task, stderr: Stdio, tick: impl FnMut() -> ControlFlow<()>) -> io::Result<ExitStatus> {
@@ -173,7 +153,7 @@ impl Runner {
                 terminated.into_iter().for_each(|since| end_children(&mut family, since + GRACE));
                 return Ok(status);
             }
-            let must_end = tick().is_break() || self.is_hurried();
+            let must_end = tick().is_break() || self.stop_requests.is_hurried();
             match terminated {
                 None if must_end => {
                     terminated = Some(Instant::now());
@@ -184,6 +164,10 @@ impl Runner {
             }
         }
     }
+}
+
+fn cannot_run(script: &str, reason: impl Display) -> Failure {
+    Failure::Usage(format!("cannot run `{script}`: {reason}; check --exec"))
 }
 
 /// The children of a command that was terminated may ignore SIGTERM.

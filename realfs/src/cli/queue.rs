@@ -1,6 +1,8 @@
 //! `plimsoll queue`: its verbs, and those of them that show a work queue, pause it and end leases.
 
 mod done;
+mod ending;
+mod executor;
 mod failed;
 mod ids;
 mod list;
@@ -10,6 +12,7 @@ mod run_now;
 mod scheduled;
 mod settings;
 mod terms;
+mod web_app;
 mod work;
 
 use super::escape;

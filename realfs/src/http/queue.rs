@@ -2,6 +2,7 @@
 
 use super::answer::{CompleteRequest, Refusal};
 use super::{Gateway, body};
+use crate::queue_settings::with_defaults;
 use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use serde::Deserialize;
@@ -18,7 +19,7 @@ struct QueueName {
 /// `/api/queue`: its settings, each under the name of its flag.
 pub(super) fn settings(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let QueueName { topic, queue } = body::parse(&asked.body)?;
-    let held = gateway.access.connect(&asked.caller)?.configure(Some(&topic), &queue, &[])?;
+    let held = with_defaults(gateway.access.connect(&asked.caller)?.configure(Some(&topic), &queue, &[])?);
     let shown = |row: &QueueDefinition| {
         let value = held.iter().find(|(name, _)| name == row.name).map_or("0", |(_, value)| value);
         json!({ "name": row.flag, "value": value, "is_time": row.name.ends_with("-ms"), "help": row.help })

@@ -30,6 +30,7 @@
 //! | P24: readers get the one outcome of a Kafka transaction | `isolation.rs` |
 //! | P24: fencing, and what a commit has stored | `transactions.rs` |
 //! | P23, P25: one owner for each partition | `ownership.rs` |
+//! | P26: the limits of a work queue | `limits.rs` |
 //!
 //! `requests.rs` enters each request and reply into the history, and calls these. They count each obligation, and skip
 //! one only for a reason from [`crate::excuse`].
@@ -44,6 +45,7 @@ mod epochs;
 pub(crate) mod format;
 pub(crate) mod isolation;
 pub(crate) mod job_states;
+pub(crate) mod limits;
 mod membership;
 mod offsets;
 pub(crate) mod order;

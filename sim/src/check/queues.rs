@@ -133,8 +133,8 @@ pub(super) fn count_deliveries(
         if !(least..=most).contains(&count) {
             return wrong(format!("and {least} to {most} would be right"));
         }
-        // A restart does not use up the last delivery.
-        if is_kept && least > limit {
+        // A restart does not use up the last delivery, and its repetition can be released.
+        if is_kept && least > limit && !(before.was_released && count == least) {
             return wrong(format!("over its limit of {limit}"));
         }
         if count >= limit && jobs.len() > 1 {
@@ -144,7 +144,8 @@ pub(super) fn count_deliveries(
             history.count("last deliveries");
         }
         let durable_limit = delivery_limit(history, job, disk, Layer::Platter);
-        let deliveries = Deliveries { replies: before.replies + 1, count, answered, durable_limit };
+        let deliveries =
+            Deliveries { replies: before.replies + 1, count, answered, durable_limit, was_released: false };
         history.logs[log].deliveries.insert((queue, offset), deliveries);
     }
     Ok(())
@@ -152,14 +153,25 @@ pub(super) fn count_deliveries(
 
 /// The `max-deliveries` of the job's queue.
 fn delivery_limit(history: &History, Job { log, queue, .. }: Job, disk: &SimDisk, layer: Layer) -> Option<u64> {
+    stored_setting(history, (log, queue), "queue_max_deliveries", disk, layer)
+}
+
+/// A number in the settings file of a queue. `None`: it is missing, or 0.
+pub(super) fn stored_setting(
+    history: &History,
+    (log, queue): (usize, Queue),
+    key: &str,
+    disk: &SimDisk,
+    layer: Layer,
+) -> Option<u64> {
     if !history.is_live(log) {
         return None;
     }
     let dir = layout::queue(&layout::topic(&history.logs[log].folder()), &names::folder(&queue.escaped()));
     let file = layer.file(disk, &layout::log_toml(&dir), 0, 4096)?;
     let text = String::from_utf8_lossy(&file);
-    let limit = text.lines().find_map(|line| line.strip_prefix("queue_max_deliveries = ")?.parse().ok());
-    limit.filter(|limit| *limit > 0)
+    let value = text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(" = ")?.parse().ok());
+    value.filter(|value| *value > 0)
 }
 
 /// The lease that a job has certainly had from that moment until now.

@@ -6,7 +6,7 @@ use super::durability::{self, DurabilityClaim};
 use super::job_states;
 use super::queues::Job;
 use super::{
-    epochs, membership, offsets, ownership, queues, reading, refusals, removal, shares, topic_groups, topics,
+    epochs, limits, membership, offsets, ownership, queues, reading, refusals, removal, shares, topic_groups, topics,
     transactions,
 };
 use crate::feature::Feature;
@@ -49,6 +49,7 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
         begin(history, operation, moment);
         shares::sent(history, &sent, operation);
         queues::sent(history, operation);
+        limits::sent(history, operation);
         if let Operation::Log(log, op) = operation {
             topic_groups::sent(history, client, *log, op);
         }
@@ -125,6 +126,7 @@ pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &OpenReque
             answered_one(history, disks, sent, operation, outcome)?;
             transactions::answered(history, disks, sent, operation, outcome)?;
             shares::answered(history, disks, sent, operation, outcome)?;
+            limits::answered(history, sent, operation, outcome, disks.primary)?;
         }
     }
     for (log, _) in sent.on_logs().filter(|(_, op)| sent.has_rights && op.moves_group()) {
@@ -204,7 +206,9 @@ fn writes(history: &History, operation: &Operation) -> Vec<CellWrite> {
 fn ends_leases(sent: &OpenRequest, client: usize) -> bool {
     sent.on_logs().any(|(_, op)| match op {
         LogOp::Queue(_, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => true,
-        LogOp::Queue(_, QueueOp::Fail { .. } | QueueOp::Reject { .. }) => sent.client == client,
+        LogOp::Queue(_, QueueOp::Fail { .. } | QueueOp::Release { .. } | QueueOp::Reject { .. }) => {
+            sent.client == client
+        }
         _ => false,
     })
 }
@@ -235,6 +239,12 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
                     history.logs.iter_mut().for_each(|log| log.leases.retain(|(of, _), _| *of != queue));
                 }
                 LogOp::Queue(queue, QueueOp::Fail { offset, .. }) => _ = known.leases.remove(&(queue, offset)),
+                LogOp::Queue(queue, QueueOp::Release { offset }) => {
+                    known.leases.remove(&(queue, offset));
+                    if let Some(deliveries) = known.deliveries.get_mut(&(queue, offset)) {
+                        (deliveries.count, deliveries.was_released) = (deliveries.count.saturating_sub(1), true);
+                    }
+                }
                 LogOp::Queue(queue, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => {
                     known.leases.retain(|(of, _), _| *of != queue);
                 }

@@ -102,6 +102,11 @@ impl Client {
         }
     }
 
+    /// An incident settles this job for it.
+    pub(crate) fn gives_up(&mut self, job: &(usize, Queue, u64)) {
+        self.consumer.held.remove(job);
+    }
+
     /// It goes on working on those of its jobs that are `lasting`.
     pub(crate) fn disconnected(&mut self, lasting: &BTreeSet<(usize, Queue, u64)>) {
         self.connection = None;

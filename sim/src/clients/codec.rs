@@ -60,6 +60,7 @@ pub(crate) fn is_change(operation: &Operation) -> bool {
             QueueOp::Configure { .. }
                 | QueueOp::Expire { .. }
                 | QueueOp::Timeout { .. }
+                | QueueOp::Limit(_)
                 | QueueOp::Cancel { .. }
                 | QueueOp::Promote { .. }
                 | QueueOp::Reset { .. }

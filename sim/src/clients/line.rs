@@ -7,6 +7,7 @@ use crate::history::call::{
     Call, Delivery, Group, LogOp, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp, TransactionOp,
 };
 use crate::history::log::{CAPACITY_BYTES, RETAIN_BYTES, RETAIN_MS, Retention, TopicPlan};
+use crate::history::log::{Limits, RATE_PERIOD_MS};
 use crate::history::register::Cell;
 use crate::history::{History, OpenRequest, PublishId};
 use crate::stored::image::{MessageContent, text};
@@ -174,6 +175,11 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> Stri
                 QueueOp::Promote { offset } => format!("PROMOTE {name} {partition}{offset}"),
                 QueueOp::GetState { offset } => format!("JOB @{topic} {partition}{offset}"),
                 QueueOp::Timeout { after_ms } => format!("CONFIGURE {name} timeout-ms={after_ms}"),
+                QueueOp::Limit(Some(Limits { concurrency, rate })) => {
+                    format!("CONFIGURE {name} concurrency={concurrency} rate={rate} rate-period-ms={RATE_PERIOD_MS}")
+                }
+                QueueOp::Limit(None) => format!("CONFIGURE {name} concurrency=default rate=default"),
+                QueueOp::Release { offset } => format!("RELEASE {name} {partition}{offset}"),
                 QueueOp::Expire { after_ms } => format!("CONFIGURE {name} expire-ms={after_ms}"),
                 QueueOp::Delete => format!("DELETE {name}"),
                 QueueOp::Retry => format!("RETRY {name} all"),

@@ -39,6 +39,7 @@ impl World {
         }
         self.provisioning_resumes()?;
         self.consumers_resume()?;
+        self.lift_limits()?;
         self.transactions_end()?;
         self.all_partitions_get_owners()?;
         if self.dice.percent("a client names whole topics", self.plan.with(Feature::Partitions, 50)) {

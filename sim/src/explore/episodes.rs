@@ -161,7 +161,7 @@ impl World {
     }
 }
 
-fn offsets_in(outcome: Outcome) -> Vec<u64> {
+pub(super) fn offsets_in(outcome: Outcome) -> Vec<u64> {
     let Outcome::Delivered(delivery) = outcome else { return Vec::new() };
     delivery.messages.into_iter().map(|(offset, _)| offset).collect()
 }

@@ -34,6 +34,7 @@ mod effects;
 mod episodes;
 mod groups;
 mod havoc;
+mod limits;
 mod malformed;
 mod monitor;
 mod network;

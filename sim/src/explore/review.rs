@@ -21,7 +21,8 @@ impl World {
         self.queue_keeps_its_beginning(operator)?;
         self.hung_job_times_out()?;
         self.promotion_is_durable()?;
-        self.worker_is_spared()
+        self.worker_is_spared()?;
+        self.limits_let_jobs_go_on()
     }
 
     /// The topic `own` keeps everything, and the history does not know it.

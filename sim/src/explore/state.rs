@@ -12,6 +12,7 @@ use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::history::History;
 use crate::history::call::{Moment, Outcome};
+use crate::history::log::Limits;
 use crate::machine::{Machine, Reach, SimLink, Store};
 use crate::mutant::{Mutant, Mutation};
 use crate::promise::Broken;
@@ -250,6 +251,10 @@ impl World {
         let has_queues = plan.with(Feature::Jobs, 1) + plan.with(Feature::Queues, 1) > 0;
         history.has_lasting_leases = dice.percent_aside("leases outlast a restart", if has_queues { 50 } else { 0 });
         history.clients_without_own_lease = &clients::ALL_REDIS;
+        if dice.percent_aside("queues have limits", if has_queues { 25 } else { 0 }) {
+            let (concurrency, rate) = dice.pick("concurrency and rate", &[(2, 0), (0, 3), (1, 0), (0, 1), (3, 2)]);
+            history.limits = Some(Limits { concurrency, rate });
+        }
         history.xadd_replicated = config.xadd_replicated;
         let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
         machine.mutant = mutant.and_then(Mutant::of_copies);

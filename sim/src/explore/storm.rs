@@ -82,6 +82,7 @@ const INCIDENTS: &[Incident] = &[
     incident("a provisioned user", |it| it.plan.with(Feature::Users, 100), World::provisioned_user_acts),
     incident("a revocation before a fault", |it| it.plan.with(Feature::Users, 12), World::revocation_meets_fault),
     incident("a lag monitor", World::weight_of_monitor, World::monitor_reads),
+    incident("a queue is limited", |it| if it.history.limits.is_some() { 25 } else { 0 }, World::limit_a_queue),
 ];
 
 impl World {

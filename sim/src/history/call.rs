@@ -383,6 +383,12 @@ pub(crate) enum QueueOp {
     Timeout {
         after_ms: u64,
     },
+    /// Sets or lifts its `concurrency` and its `rate`.
+    Limit(Option<super::log::Limits>),
+    /// Gives it back, and the delivery does not count.
+    Release {
+        offset: u64,
+    },
     /// Its lease begins anew.
     Renew {
         offset: u64,

@@ -98,6 +98,8 @@ pub(crate) struct Deliveries {
     pub(crate) answered: Moment,
     /// The `max-deliveries` that was on the platter then.
     pub(crate) durable_limit: Option<u64>,
+    /// The last one may have been taken back.
+    pub(crate) was_released: bool,
 }
 
 /// The consumer that relies on leader epochs.
@@ -124,6 +126,15 @@ pub(crate) enum FollowerStep {
     Read,
 }
 
+/// The `concurrency` and the `rate` of a queue. 0: off.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Limits {
+    pub(crate) concurrency: usize,
+    pub(crate) rate: usize,
+}
+
+pub(crate) const RATE_PERIOD_MS: u64 = 300;
+
 /// One partition. A topic that is created again has new logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
@@ -133,6 +144,10 @@ pub(crate) struct Log {
     /// What Kafka's clients know its topic by. It must never change.
     pub(crate) topic_id: u128,
     pub(crate) stored_name: String,
+    /// When each queue was last known to have got its limits.
+    pub(crate) limited_since: BTreeMap<Queue, Moment>,
+    /// For each job that such a queue has delivered since: when it was asked for, in nanoseconds.
+    pub(crate) limited_deliveries: BTreeMap<Queue, Vec<u64>>,
     /// The batches that were sent to it.
     pub(crate) batches: Vec<usize>,
     /// For those that are part of one of Kafka's transactions: its number, by that of the batch.

@@ -86,6 +86,8 @@ pub(crate) struct History {
     pub(crate) has_lasting_leases: bool,
     /// They get the lease of a queue, once that is set, as Redis's consumers do.
     pub(crate) clients_without_own_lease: &'static [usize],
+    /// What some work queues get in this run.
+    pub(crate) limits: Option<log::Limits>,
     /// The last moment at which the broker may have taken the disk for full.
     pub(crate) last_full: Option<Moment>,
     pub(crate) excuses: excuses::Excuses,

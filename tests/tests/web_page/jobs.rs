@@ -199,6 +199,10 @@ fn the_page_shows_done_jobs_workers_and_what_keeps_going_wrong() {
     browser.value("document.getElementById('to-queues').click()");
     browser.wait_for_text("Done/s");
     browser.wait_for_text("10,000");
+    assert_eq!(first.ask("OPEN @orders limited start concurrency=1"), "OPENED 0 new");
+    first.send("RESERVE @orders limited 1 0 60000\n");
+    while first.line() != "END 1" {}
+    browser.wait_for_text("limited by concurrency");
     browser.picture("queue-list");
     fits(&mut browser);
 

@@ -26,7 +26,7 @@ pub(crate) use data::arguments::name_of;
 pub use data::arguments::{Awaited, Claim, OperationId, ReadFrom, SeekTo, WaitingKind};
 pub(crate) use data::jobs::{
     ConsumerReport, DeadLetterIds, DoneJob, JobCounts, JobFailure, JobInQueue, JobStage, JobState, JobStep, PendingJob,
-    QueueReport, RunTime, SearchResult,
+    QueueLimit, QueueReport, RunTime, SearchResult,
 };
 pub(crate) use data::kafka_groups::{
     AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,

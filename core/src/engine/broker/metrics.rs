@@ -397,7 +397,7 @@ struct OfQueue {
     held_back: u64,
 }
 
-static QUEUE: [MetricRow<OfQueue>; 22] = [
+static QUEUE: [MetricRow<OfQueue>; 23] = [
     row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.status.confirmed)),
     row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.status.next)),
     row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.status.ready)),
@@ -436,6 +436,9 @@ static QUEUE: [MetricRow<OfQueue>; 22] = [
         number(of.details.hung)
     }),
     row("stuck_workers", Gauge, "Workers whose slots are all held by such runs", |of| number(of.details.stuck_workers)),
+    row("limited", Gauge, "Ready jobs wait for a limit of the queue. 0: none. 1: concurrency. 2: rate", |of| {
+        number(of.details.limited_by.map_or(0, |limit| limit as u8))
+    }),
 ];
 
 /// Collects the values, up to the limit.

@@ -478,7 +478,7 @@ fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestError> {
             | QueueCommand::Claim { lease_ms, .. }
             | QueueCommand::Reassign { lease_ms, .. } => lease(lease_ms, "nothing was reserved"),
             QueueCommand::Extend { lease_ms: Some(lease_ms), .. } => lease(lease_ms, "the lease was not extended"),
-            QueueCommand::Abort { delay_ms: Some(delay_ms), .. } => {
+            QueueCommand::Abort { delay_ms: Some(delay_ms), .. } | QueueCommand::Release { delay_ms, .. } => {
                 within("a delay", delay_ms, "--max-delay", cx.config.delay_ms_max, "nothing was given back")
                     .map_err(|error| RequestError::new(ErrorKind::DelayTooLong, error.sentence))
             }

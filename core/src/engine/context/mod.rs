@@ -5,6 +5,7 @@
 
 pub(crate) mod former_partner;
 pub(crate) mod leader_lease;
+pub(crate) mod limiters;
 pub(crate) mod limits;
 pub(crate) mod notice;
 pub(crate) mod statistics;
@@ -19,6 +20,7 @@ use crate::engine::budget::memory::{Memory, MemoryCategory};
 use crate::engine::config::Config;
 use crate::engine::context::former_partner::FormerPartner;
 use crate::engine::context::leader_lease::LeaderLease;
+use crate::engine::context::limiters::Limiters;
 use crate::engine::context::limits::{Limit, Limits};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::statistics::Statistics;
@@ -84,6 +86,7 @@ pub(crate) struct Context {
     pub(crate) draining_until: Option<Instant>,
     pub(crate) statistics: Statistics,
     pub(crate) limits: Limits,
+    pub(crate) limiters: Limiters,
     pub(crate) timers: Timers,
     pub(crate) outbox: Outbox,
     /// The notices of the owner that runs now, in order.
@@ -125,6 +128,7 @@ impl Context {
             draining_until: None,
             statistics: Statistics::default(),
             limits: Limits::default(),
+            limiters: Limiters::default(),
             timers: Timers::default(),
             outbox: Outbox::default(),
             new_notices: Vec::new(),

@@ -14,6 +14,10 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
+/// As the time of an [`Operation::Abort`]: the last delivery does not count. An earlier release counts it all the same,
+/// and takes this for a time long ago, or for a lease of no length.
+pub const NOT_BEGUN: i64 = i64::MIN;
+
 /// Why a message became a dead letter: what happened after its last delivery.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
@@ -272,6 +276,11 @@ impl JournalState {
                     // Don't go through the messages one by one: after a removal there can be very many.
                     self.next = self.next.max(run.end);
                     self.pending.extract_if(run, |_, _| true).for_each(drop);
+                }
+            }
+            Operation::Abort { offset, due_ms: NOT_BEGUN } => {
+                if let Some(kept) = self.pending.get_mut(&offset) {
+                    kept.deliveries = kept.deliveries.saturating_sub(1);
                 }
             }
             Operation::Abort { offset, due_ms } => {

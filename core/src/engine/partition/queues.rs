@@ -64,7 +64,7 @@ enum QueueTaskResult {
     Search {
         op: Operation,
         name: String,
-        settings: QueueSettings,
+        settings: Box<QueueSettings>,
         found: Result<Offset, RequestError>,
     },
     Removal(RemovalResult),
@@ -221,7 +221,7 @@ impl Queues {
             QueueTaskResult::Search {
                 op,
                 name,
-                settings,
+                settings: Box::new(settings),
                 found: read::find_time(io, log, time_ms, limit.0).await.map(Offset),
             }
         });
@@ -304,8 +304,7 @@ impl Queues {
                 let (topic, at) = (Some(topic.full_name().into()), SeekTo::Offset(offset));
                 cx.notify(Notice::Continue(Box::new((
                     op,
-                    command::Open { topic, group: name, at, makes_topic: false, settings: Some(Box::new(settings)) }
-                        .into(),
+                    command::Open { topic, group: name, at, makes_topic: false, settings: Some(settings) }.into(),
                 ))));
             }
             Some(QueueTaskResult::Search { op, found: Err(error), .. }) => cx.outbox.refuse(op.id, error),
@@ -324,6 +323,7 @@ impl Queues {
 /// again.
 fn retire(cx: &mut Context, topic: &mut PartitionState, queue: &mut Queue, gone: &RequestError) {
     queue.log().retire(cx);
+    queue.update_limiter(cx, topic);
     queue.progress(cx, topic, LogProgress::ROOM);
     topic.refuse(cx, &WakeCondition::Message(queue.key()), gone);
     topic.refuse(cx, &WakeCondition::Reads(queue.key()), gone);

@@ -160,6 +160,10 @@ impl Partition {
                 let (queue, topic) = self.queue(group)?;
                 queue.reject_job(cx, topic, op, Offset(offset), error.as_deref())
             }
+            QueueCommand::Release { offset, delay_ms } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.release_job(cx, topic, op, Offset(offset), delay_ms)
+            }
             QueueCommand::Promote { offset } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.promote_job(cx, topic, op, Offset(offset))

@@ -4,7 +4,7 @@
 use super::delivery::{Delivery, HandlerError, Loss, Reject};
 use super::notice::Notice;
 use super::plan::Plan;
-use super::policy::{Absence, GiveBack, NoJob, Policy, Reservation};
+use super::policy::{Absence, GiveBack, GiveBackKind, NoJob, Policy, Reservation};
 use super::slot::{Failures, can_settle_later, is_temporary};
 use super::stopper::StopOnDrop;
 use crate::client::Client;
@@ -116,7 +116,8 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
     }
 
     fn give_back(&mut self, _client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
-        Ok(GiveBack { delay_ms: self.settings.delay_ms(deliveries), with_reason: true, is_final: self.has_rejected })
+        let kind = if self.has_rejected { GiveBackKind::Reject } else { GiveBackKind::Abort };
+        Ok(GiveBack { delay_ms: self.settings.delay_ms(deliveries), with_reason: true, kind })
     }
 
     fn repeats(&mut self, error: &Error, failures: u32) -> bool {

@@ -105,6 +105,11 @@ impl<'a> Lease<'a> {
         })
     }
 
+    pub(super) fn release(&mut self, client: &mut Client, delay_ms: u64) -> Result<(), Error> {
+        let words = [Word::Name(self.queue), Word::Number(self.job.offset), Word::Number(delay_ms)];
+        self.send(client, |client, log| now(client.0.ask("RELEASE", log, &words, "ABORTED ", |_| Some(()))))
+    }
+
     pub(super) fn reject(&mut self, client: &mut Client, reason: &str) -> Result<(), Error> {
         let (queue, offset) = (self.queue, self.job.offset);
         self.send(client, |client, log| client.reject(log, queue, offset, reason))

@@ -101,8 +101,19 @@ pub struct GiveBack {
     pub delay_ms: u64,
     /// A broker without settings of queues refuses a reason.
     pub with_reason: bool,
+    /// The request.
+    pub kind: GiveBackKind,
+}
+
+/// What becomes of a job that is given back.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum GiveBackKind {
+    /// The delivery has failed.
+    Abort,
     /// The job becomes a dead letter at once.
-    pub is_final: bool,
+    Reject,
+    /// The delivery does not count, unless the broker is too old for that.
+    Release,
 }
 
 /// How a delivery has ended.
@@ -112,6 +123,8 @@ pub enum Settled {
     Confirmed,
     /// The job comes again, or becomes a dead letter.
     GivenBack,
+    /// The job comes again, and this delivery does not count.
+    Released,
     /// The job has become a dead letter.
     Rejected,
     /// The timeout of the queue has taken the job away.

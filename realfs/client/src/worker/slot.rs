@@ -3,7 +3,7 @@
 use super::lease::{Lease, Origin};
 use super::notice::Notice;
 use super::plan::Plan;
-use super::policy::{GiveBack, NoJob, Policy, Reservation, Settled};
+use super::policy::{GiveBack, GiveBackKind, NoJob, Policy, Reservation, Settled};
 use super::runs::Run;
 use crate::backoff::Backoff;
 use crate::cause::Cause;
@@ -217,8 +217,15 @@ impl<'a, P: Policy> Slot<'a, P> {
     }
 
     fn give_back(&mut self, lease: &mut Lease<'_>, deliveries: u64, reason: &str) -> Result<Settled, Error> {
-        let GiveBack { delay_ms, with_reason, is_final } = self.policy.give_back(&mut self.client, deliveries)?;
-        if is_final {
+        let GiveBack { delay_ms, with_reason, kind } = self.policy.give_back(&mut self.client, deliveries)?;
+        if kind == GiveBackKind::Release {
+            match self.settle(lease, |lease, client| lease.release(client, delay_ms)) {
+                // The broker is too old, or allows no such delay.
+                Err(error) if error.is(Code::BadRequest) => {}
+                released => return released.map(|()| Settled::Released),
+            }
+        }
+        if kind == GiveBackKind::Reject {
             match self.settle(lease, |lease, client| lease.reject(client, reason)) {
                 // The broker is too old, or the job is a dead letter already.
                 Err(error) if error.is(Code::BadRequest) => {

@@ -108,7 +108,7 @@ impl<'a> Executor<'a> {
 impl Sink for Executor<'_> {
     fn begin(&mut self) -> Result<(), Failure> {
         self.is_idle.store(true, Ordering::SeqCst);
-        if self.runner.is_stopping() { Err(Failure::Interrupted("interrupted".into())) } else { Ok(()) }
+        if self.runner.stop_requests().is_stopping() { Err(Failure::Interrupted("interrupted".into())) } else { Ok(()) }
     }
 
     fn push(&mut self, log: &str, message: &Message<'_>) -> Result<(), Failure> {

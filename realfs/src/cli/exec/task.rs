@@ -4,6 +4,7 @@ use super::super::positions::MessageName;
 use plimsoll_client::{Message, Position};
 use rustix::fs::{MemfdFlags, memfd_create};
 use rustix::process::{Resource, getrlimit};
+use std::borrow::Cow;
 use std::env;
 use std::ffi::OsStr;
 use std::fs::File;
@@ -17,43 +18,62 @@ const VARIABLE_BYTES_MAX: usize = 128 << 10;
 const RESERVE_BYTES: usize = 64 << 10;
 const ID: &str = "PLIMSOLL_ID";
 
-/// A message for which a command is run.
+/// A message for which a command is run, or that is posted to a web application.
 pub(crate) struct Task {
     pub(crate) position: Position,
     /// How the user names it, together with the topic that the command was given.
     pub(crate) name: MessageName,
-    pub(crate) deliveries: u64,
-    value: Vec<u8>,
-    /// Where the message comes from. These always fit into the environment.
-    origin: [(&'static str, Option<String>); 7],
-    /// The id, the key and the headers.
-    metadata: Vec<(String, Vec<u8>)>,
+    pub(crate) topic: String,
+    /// The name of its partition.
+    log: String,
+    pub(crate) group: Option<String>,
+    pub(crate) deliveries: Option<u64>,
+    pub(crate) time_ms: Option<i64>,
+    pub(crate) id: Option<String>,
+    pub(crate) key: Option<Vec<u8>>,
+    pub(crate) headers: Vec<(Vec<u8>, Vec<u8>)>,
+    pub(crate) value: Vec<u8>,
 }
 
 impl Task {
     pub(crate) fn new(topic: &str, log: &str, group: Option<&str>, message: &Message<'_>) -> Task {
-        let key = message.key().map(|key| ("PLIMSOLL_KEY".to_owned(), key.into_owned()));
-        let id = message.id_text().map(|id| (ID.to_owned(), id.into_bytes()));
-        let headers = message.decoded_headers().map(|(name, value)| {
-            let name = String::from_utf8_lossy(&name).replace(|c: char| !c.is_ascii_alphanumeric(), "_");
-            (format!("PLIMSOLL_HEADER_{name}"), value.into_owned())
-        });
         Task {
             position: message.position(),
             name: MessageName { partition: (log != topic).then_some(message.partition), offset: message.offset },
-            deliveries: message.deliveries().unwrap_or(1),
+            topic: topic.to_owned(),
+            log: log.to_owned(),
+            group: group.map(str::to_owned),
+            deliveries: message.deliveries(),
+            time_ms: message.time_ms(),
+            id: message.id_text(),
+            key: message.key().map(Cow::into_owned),
+            headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),
             value: message.value.to_vec(),
-            origin: [
-                ("PLIMSOLL_TOPIC", Some(log.to_owned())),
-                ("PLIMSOLL_PARTITION", Some(message.partition.to_string())),
-                ("PLIMSOLL_POSITION", Some(message.position().to_string())),
-                ("PLIMSOLL_GROUP", group.map(str::to_owned)),
-                ("PLIMSOLL_OFFSET", Some(message.offset.to_string())),
-                ("PLIMSOLL_DELIVERIES", message.deliveries().map(|count| count.to_string())),
-                ("PLIMSOLL_TIME_MS", message.time_ms().map(|time| time.to_string())),
-            ],
-            metadata: id.into_iter().chain(key).chain(headers).collect(),
         }
+    }
+
+    /// Where the message comes from. These variables always fit into the environment.
+    fn origin(&self) -> [(&'static str, Option<String>); 7] {
+        [
+            ("PLIMSOLL_TOPIC", Some(self.log.clone())),
+            ("PLIMSOLL_PARTITION", Some(self.position.partition.to_string())),
+            ("PLIMSOLL_POSITION", Some(self.position.to_string())),
+            ("PLIMSOLL_GROUP", self.group.clone()),
+            ("PLIMSOLL_OFFSET", Some(self.position.offset.to_string())),
+            ("PLIMSOLL_DELIVERIES", self.deliveries.map(|count| count.to_string())),
+            ("PLIMSOLL_TIME_MS", self.time_ms.map(|time| time.to_string())),
+        ]
+    }
+
+    /// The variables for the id, the key and the headers.
+    fn metadata(&self) -> impl Iterator<Item = (String, &[u8])> {
+        let id = self.id.as_ref().map(|id| (ID.to_owned(), id.as_bytes()));
+        let key = self.key.as_deref().map(|key| ("PLIMSOLL_KEY".to_owned(), key));
+        let headers = self.headers.iter().map(|(name, value)| {
+            let name = String::from_utf8_lossy(name).replace(|c: char| !c.is_ascii_alphanumeric(), "_");
+            (format!("PLIMSOLL_HEADER_{name}"), &value[..])
+        });
+        id.into_iter().chain(key).chain(headers)
     }
 
     /// The value in a file. With a pipe we would have to wait until the command reads it.
@@ -69,8 +89,8 @@ impl Task {
     }
 
     /// Sets the variables. Returns the names of those that an environment can't hold.
-    pub(super) fn set_environment(&self, command: &mut Command) -> Vec<&str> {
-        for (name, value) in &self.origin {
+    pub(super) fn set_environment(&self, command: &mut Command) -> Vec<String> {
+        for (name, value) in self.origin() {
             match value {
                 Some(value) => command.env(name, value),
                 None => command.env_remove(name),
@@ -80,7 +100,7 @@ impl Task {
         command.env_remove(ID);
         let mut room = room(command);
         let mut omitted = Vec::new();
-        for (name, value) in &self.metadata {
+        for (name, value) in self.metadata() {
             let bytes = name.len() + value.len() + 2;
             match room.checked_sub(bytes + size_of::<usize>()) {
                 Some(left) if bytes <= VARIABLE_BYTES_MAX && !value.contains(&0) => {
@@ -88,8 +108,8 @@ impl Task {
                     command.env(name, OsStr::from_bytes(value));
                 }
                 _ => {
-                    omitted.push(name.as_str());
-                    command.env_remove(name);
+                    command.env_remove(&name);
+                    omitted.push(name);
                 }
             }
         }

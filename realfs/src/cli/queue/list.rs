@@ -23,7 +23,7 @@ const PAGE: u64 = 1000;
 ready: jobs that wait for a worker. running: a worker has them. retrying: they wait for their next delivery. failed: \
 dead letters that were neither retried nor discarded; ? if you may not read them. waiting: idle workers. If there are \
 any: scheduled, jobs that are not due; blocked, jobs behind another one of their key; longest, the time of the oldest \
-running job. --wide adds: open-from, no job below this offset waits or runs; next, the first offset that was never \
+running job; limited by, the setting for which ready jobs wait. --wide adds: open-from, no job below this offset waits or runs; next, the first offset that was never \
 delivered; damaged, messages that can't be read; journal, its size in bytes.
 
 A row has the sums of all partitions, and says `paused` if one of them is. --json has an object for each partition.")]
@@ -44,7 +44,7 @@ struct Row {
     partitions: usize,
 }
 
-const QUEUES: [Column<Row>; 14] = [
+const QUEUES: [Column<Row>; 15] = [
     ("topic", When::Always, |row| row.topic.clone()),
     ("queue", When::Always, |row| row.queue.group.clone()),
     ("open-from", When::Wide, |row| row.queue.confirmed.to_string()),
@@ -63,6 +63,7 @@ const QUEUES: [Column<Row>; 14] = [
     ("scheduled", When::IfAny, |row| row.queue.scheduled.to_string()),
     ("blocked", When::IfAny, |row| row.queue.blocked.to_string()),
     ("longest", When::IfAny, |row| super::text((row.queue.reserved > 0).then(|| time::span(row.queue.longest_ms)))),
+    ("limited by", When::IfAny, |row| super::text(row.queue.limited_by.clone())),
 ];
 
 pub(super) fn list(args: &Args) -> Result<(), Failure> {
@@ -197,6 +198,7 @@ fn add(row: &mut Row, Row { queue, failed, partitions, .. }: Row) {
     sum.waiting = sum.waiting.max(queue.waiting);
     sum.longest_ms = sum.longest_ms.max(queue.longest_ms);
     sum.paused |= queue.paused;
+    sum.limited_by = sum.limited_by.take().or(queue.limited_by);
 }
 
 fn object(Row { topic, queue, failed, .. }: &Row) -> Value {
@@ -225,5 +227,6 @@ fn object(Row { topic, queue, failed, .. }: &Row) -> Value {
         "failing": queue.failing,
         "hung": queue.hung,
         "stuck_workers": queue.stuck_workers,
+        "limited_by": queue.limited_by,
     })
 }

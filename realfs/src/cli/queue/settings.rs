@@ -6,6 +6,7 @@ use super::super::positions::Bound;
 use super::super::seek::seek_to;
 use super::super::table::Table;
 use super::super::{escape, partitions, values};
+use crate::queue_settings::with_defaults;
 use clap::{Arg, ArgMatches, Command};
 use plimsoll_client::{Client, Code, Error, SeekTo};
 use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
@@ -153,7 +154,7 @@ fn create_in(
     if client.create_queue(topic, group, start, &words)? {
         return say(format_args!("created work queue {group} of {name}"));
     }
-    let held = if words.is_empty() { Vec::new() } else { client.configure(topic, group, &[])? };
+    let held = if words.is_empty() { Vec::new() } else { with_defaults(client.configure(topic, group, &[])?) };
     let other = flags.0.iter().filter_map(|(row, asked)| {
         let (_, value) = held.iter().find(|(name, value)| name == row.name && value != asked && asked != UNSET)?;
         Some(format!("--{} {}", row.flag, for_people(row, value)))
@@ -223,11 +224,7 @@ pub(super) fn show(args: &ShowArgs) -> Result<(), Failure> {
         return say(escape::json(&json!({ "topic": at.topic, "queue": group, "settings": settings })));
     }
     let mut table = Table::new(&["setting", "value"]);
-    // The broker lists a timeout only if there is one.
-    let timeout = held.iter().all(|(name, _)| name != "timeout-ms").then(|| ("timeout-ms".to_owned(), "0".to_owned()));
-    let mut rows = Vec::from_iter(held.into_iter().chain(timeout));
-    rows.sort_by_key(|(name, _)| QUEUE_SETTINGS.iter().position(|row| row.name == name).unwrap_or(usize::MAX));
-    for (name, value) in rows {
+    for (name, value) in with_defaults(held) {
         table.row(match QUEUE_SETTINGS.iter().find(|row| row.name == name) {
             Some(row) => [row.flag.to_owned(), for_people(row, &value)],
             None => [name, value],

@@ -1,9 +1,9 @@
-//! `plimsoll queue work`: runs a command for each message of a work queue.
+//! `plimsoll queue work`: runs a command for each message of a work queue, or posts it to a web application.
 //!
-//! The library's `Worker` reserves the jobs, keeps their leases and settles them. This is its policy for commands: when
+//! The library's `Worker` reserves the jobs, keeps their leases and settles them. This is its policy: when
 //! to stop, which errors to outlast, and what to print.
 
-use super::super::exec::{Runner, Task};
+use super::super::exec::Task;
 use super::super::failure::{Failure, complain, exit_code, messages, output};
 use super::super::first_use;
 use super::super::held_back::HeldBack;
@@ -13,28 +13,30 @@ use super::super::place::TopicAddress;
 use super::super::seek::seek_to;
 use super::super::stdout;
 use super::super::values;
+use super::ending::{Ending, Verdict};
+use super::executor::{self, Executor};
 use super::terms::{Settings, Terms};
+use super::web_app::Turn;
 use plimsoll_client::worker_policy::{
-    Absence, DamageWatch, GiveBack, NoJob, Policy, Presence, Reservation, Settled, is_temporary,
+    Absence, DamageWatch, GiveBack, GiveBackKind, NoJob, Policy, Presence, Reservation, Settled, is_temporary,
 };
 use plimsoll_client::{Client, Code, Error, Message, Notice, Options, SeekTo, Stopper, Transaction, Worker};
 use plimsoll_core::engine::format::layout;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
-use std::os::unix::process::ExitStatusExt;
-use std::process::ExitStatus;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Once};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Run a command for each message of a work queue. Exit code 0 confirms the message, any other code gives it back
+/// Run a command for each message of a work queue, or post it to a web application. Exit code 0 or a status of 2xx confirms it
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:
   plimsoll queue work mails --exec ./send-mail
   plimsoll queue work thumbnails @pictures --exec 'convert - -resize 200 \"thumbs/$PLIMSOLL_POSITION.png\"' --jobs 4
   plimsoll queue work mails --exec ./send-mail --wait 0s     # until there is nothing left to do
+  plimsoll queue work mails --url http://127.0.0.1:3000/jobs --secret-file jobs.secret --jobs 8
 
 The command is run by `sh -c`, with the message on its standard input, and PLIMSOLL_TOPIC, PLIMSOLL_GROUP, PLIMSOLL_OFFSET, \
 PLIMSOLL_PARTITION, PLIMSOLL_POSITION (the name of the job, such as 2:17), \
@@ -63,10 +65,14 @@ letters: see `plimsoll queue failed`. After a crash or a lost connection a comma
 If the queue has a timeout, the broker takes the message away after that time, and counts the delivery as failed. \
 The command and its children get SIGTERM and SIGKILL in the same way.
 
+With --url the message is the body of a POST, and the variables above are headers such as Plimsoll-Position, \
+percent-encoded. While the application is down or answers 401, 429 or 503, messages wait and use up no deliveries.
+
 At the first SIGTERM or SIGINT the worker reserves nothing more, waits for the running commands, and confirms their messages. At the second \
 one the commands get SIGTERM, and nothing is tried again.
 
-Exit codes: 0 stopped, also if commands have failed, 1 the broker answered ERR or the output was closed, 2 usage or the command can't be \
+Exit codes: 0 stopped, also if commands have failed, 1 the broker answered ERR, the output was closed, or \
+the application stayed down for --wait, 2 usage or the command can't be \
 run, 6 cannot connect.")]
 pub(super) struct Args {
     /// The work queue. It is created if it doesn't exist at the start. If it is deleted later, the worker waits for it
@@ -77,16 +83,9 @@ pub(super) struct Args {
     /// Fail if the work queue doesn't exist. Otherwise a misspelt name is a new queue, which runs every message again
     #[arg(long, conflicts_with = "from")]
     no_create: bool,
-    /// The command for each message
-    #[arg(long, value_name = "COMMAND")]
-    exec: String,
-    /// End the command's input with a newline, if the message has none. Without one, `while read line` skips the last line
-    #[arg(long, requires = "exec")]
-    newline: bool,
-    /// At these exit codes the message becomes a dead letter at once, without retries
-    #[arg(long, value_name = "CODES", value_delimiter = ',', value_parser = clap::value_parser!(i32).range(1..=125))]
-    reject_on: Vec<i32>,
-    /// How many commands run at the same time
+    #[command(flatten)]
+    executor: executor::Args,
+    /// How many messages are worked on at the same time
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     jobs: u16,
     #[command(flatten)]
@@ -137,7 +136,7 @@ fn connect(address: &str, options: &Options, shared: &Shared) -> Result<Client, 
 
 /// What all slots share.
 struct Shared {
-    runner: Runner,
+    executor: Executor,
     stopper: Stopper,
     /// How many commands are running.
     running: AtomicU64,
@@ -168,11 +167,11 @@ struct Shared {
 
 impl Shared {
     fn is_stopping(&self) -> bool {
-        self.runner.is_stopping() || self.stopper.is_stopped()
+        self.executor.stop_requests().is_stopping() || self.stopper.is_stopped()
     }
 
     fn is_hurried(&self) -> bool {
-        self.runner.is_hurried()
+        self.executor.stop_requests().is_hurried()
     }
 
     /// Sleeps for this time, or until `is_over` returns true.
@@ -186,15 +185,15 @@ impl Shared {
 
 /// Runs commands for messages.
 pub(super) fn run(args: Args) -> i32 {
-    let runner = match Runner::new("queue work", &args.exec, args.newline) {
-        Ok(runner) => runner.printing_to_stderr(args.json),
+    let executor = match Executor::new(&args.executor, args.json) {
+        Ok(executor) => executor,
         Err(failure) => return exit_code("queue work", Err(failure)),
     };
     let worker = Worker::new(&args.at.connection.address, Some(&args.at.topic), &args.group)
         .concurrency(args.jobs.into())
         .on_notice(print_notice);
     let shared = Shared {
-        runner,
+        executor,
         stopper: worker.stopper(),
         running: AtomicU64::new(0),
         has_opened: Mutex::new(false),
@@ -272,19 +271,23 @@ fn summary(args: &Args, shared: &Shared, has_failed: bool) -> Result<(), Failure
     Ok(out.flush()?)
 }
 
-/// A command that has ended, and whose job is not settled yet.
-struct FinishedCommand {
+/// A job that has ended, and is not settled yet.
+struct FinishedJob {
     task: Task,
     begun: Instant,
     /// An error: the command would fail for the next message too, so the worker stops.
-    status: Result<ExitStatus, Failure>,
+    ending: Result<Ending, Failure>,
 }
 
 /// The state of one slot.
 struct CommandPolicy<'a> {
     args: &'a Args,
     shared: &'a Shared,
-    run: Option<FinishedCommand>,
+    run: Option<FinishedJob>,
+    /// Of a web application.
+    turn: Option<Turn<'a>>,
+    /// Jobs wait for a limit of the queue, so `--wait` has not begun.
+    is_limited: bool,
     idle_since: Instant,
     /// The broker had no room, and that was reported already.
     was_full: bool,
@@ -310,13 +313,18 @@ impl Policy for CommandPolicy<'_> {
             return Ok(None);
         }
         self.open_queue(client)?;
+        if let Executor::WebApp(app) = &self.shared.executor {
+            self.turn = None;
+            let Some(turn) = app.await_turn(*wait, || self.shared.is_stopping())? else { return Ok(None) };
+            self.turn = Some(turn);
+        }
         // If the queue is gone, the reservation says so.
         self.read_settings(client)?;
         self.shared.scope_check.call_once(|| first_use::warn_of_partial_queue(client, &at.topic, group));
         if let Some(notice) = self.shared.damage.poll(client, self.topic(), group) {
             complain("queue work", notice);
         }
-        let wait = wait.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
+        let wait = wait.filter(|_| !self.is_limited).map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
         let (lease_ms, timeout) = (ms(terms.lease(&self.settings)), self.settings.time("timeout-ms"));
         Ok(Some(Reservation { wait_ms: ms(wait), lease_ms, timeout }))
     }
@@ -349,51 +357,49 @@ impl Policy for CommandPolicy<'_> {
 
     fn handle(&mut self, task: Task, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String> {
         let begun = Instant::now();
-        let tick =
-            || if is_lease_lost.load(Ordering::Relaxed) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-        let ended = match self.shared.runner.run_noting(&task, tick) {
-            // As in `queue work | head`: every command that prints would die of SIGPIPE.
-            Ok((status, _)) if !status.success() && stdout::is_abandoned() => {
-                Err(Failure::Output(io::ErrorKind::BrokenPipe.into()))
-            }
-            ended => ended,
-        };
-        let handled = match &ended {
-            Ok((status, _)) if status.success() => Ok(Transaction::new()),
-            Ok((status, stderr)) => Err(reason(*status, stderr)),
-            Err(Failure::Usage(message)) => Err(message.clone()),
+        let ending = self.shared.executor.run(&task, is_lease_lost);
+        let handled = match &ending {
+            Ok(Ending { verdict: Verdict::Done, .. }) => Ok(Transaction::new()),
+            Ok(Ending { reason, .. }) | Err(Failure::Usage(reason)) => Err(reason.clone()),
             Err(_) => Err("the output was closed".to_owned()),
         };
-        self.run = Some(FinishedCommand { task, begun, status: ended.map(|(status, _)| status) });
+        self.run = Some(FinishedJob { task, begun, ending });
         handled
     }
 
     fn give_back(&mut self, client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
-        let FinishedCommand { task, status, .. } = self.run.as_ref().expect("the command has run");
-        match status {
-            Ok(status) => {
-                complain("queue work", format_args!("{}, delivery {deliveries}: {status}", task.name.describe()))
+        let FinishedJob { task, ending, .. } = self.run.as_ref().expect("the job has run");
+        let verdict = ending.as_ref().ok().map(|ending| ending.verdict);
+        // With this limit no job may run twice.
+        let may_repeat = self.settings.number("max-deliveries") != Some(1);
+        if let Some(Verdict::Postponed { delay, may_have_begun }) = verdict
+            && (may_repeat || !may_have_begun)
+        {
+            return Ok(GiveBack { delay_ms: ms(delay), with_reason: !self.is_broker_old, kind: GiveBackKind::Release });
+        }
+        match ending {
+            Ok(Ending { summary, .. }) => {
+                complain("queue work", format_args!("{}, delivery {deliveries}: {summary}", task.name.describe()))
             }
             Err(_) => self.shared.stopper.stop(),
         }
         // If a command can't be run twice, the message may be the cause. The delay lets the next worker get past it.
-        let is_delayed = status.is_ok() || deliveries > 1;
-        let is_final =
-            matches!(status, Ok(status) if status.code().is_some_and(|it| self.args.reject_on.contains(&it)));
-        // The command may have run for long. If the queue is gone, the next request says so.
+        let is_delayed = verdict.is_some() || deliveries > 1;
+        let kind = if verdict == Some(Verdict::Rejected) { GiveBackKind::Reject } else { GiveBackKind::Abort };
+        // The job may have run for long. If the queue is gone, the next request says so.
         if let Err(error) = self.read_settings(client)
             && !is_temporary(&error)
         {
             return Err(error);
         }
         let delay_ms = if is_delayed { ms(self.args.terms.delay(&self.settings, deliveries)) } else { 0 };
-        Ok(GiveBack { delay_ms, with_reason: !self.is_broker_old, is_final })
+        Ok(GiveBack { delay_ms, with_reason: !self.is_broker_old, kind })
     }
 
     /// A confirmation waits for room on the broker's disk, and any request for a broker that restarts. If the lease
     /// ended, another worker would do the work again.
     fn repeats(&mut self, error: &Error, _failures: u32) -> bool {
-        let is_done = matches!(&self.run, Some(FinishedCommand { status: Ok(status), .. }) if status.success());
+        let is_done = matches!(self.run, Some(FinishedJob { ending: Ok(Ending { verdict: Verdict::Done, .. }), .. }));
         let awaits_room = is_done && error.is(Code::DiskFull) && !self.shared.is_hurried();
         if awaits_room {
             self.tell_full(error);
@@ -410,14 +416,18 @@ impl Policy for CommandPolicy<'_> {
     }
 
     fn on_settled(&mut self, client: &mut Client, settled: Settled) -> Result<(), Failure> {
-        let run = self.run.take().expect("the command has run");
+        let run = self.run.take().expect("the job has run");
         self.record(client, &run, &settled)?;
-        let error = match (settled, run.status) {
+        let error = match (settled, run.ending) {
             (Settled::LeaseLost(error), _) | (Settled::Unrecorded(error), Ok(_)) => Some(error),
             (_, Err(failure)) => return Err(failure),
             (Settled::TimedOut, Ok(_)) => {
-                let (name, deliveries) = (run.task.name.describe(), run.task.deliveries);
+                let (name, deliveries) = (run.task.name.describe(), run.task.deliveries.unwrap_or(1));
                 complain("queue work", format_args!("{name}, delivery {deliveries}: timed out"));
+                None
+            }
+            (Settled::Released, Ok(_)) => {
+                self.shared.left.fetch_add(1, Ordering::AcqRel);
                 None
             }
             (Settled::Confirmed | Settled::GivenBack | Settled::Rejected, Ok(_)) => None,
@@ -452,6 +462,8 @@ impl<'a> CommandPolicy<'a> {
             args,
             shared,
             run: None,
+            turn: None,
+            is_limited: false,
             idle_since: Instant::now(),
             was_full: false,
             is_broker_old: false,
@@ -507,7 +519,8 @@ impl<'a> CommandPolicy<'a> {
 
     fn on_idle(&mut self, client: &mut Client) -> ControlFlow<()> {
         self.was_full = false;
-        if !self.has_waited_enough() {
+        self.is_limited = self.has_waited_enough() && self.has_limited_jobs(client);
+        if !self.has_waited_enough() || self.is_limited {
             if let Ok(mut held_back) = self.shared.held_back.try_lock() {
                 held_back.tell_if_stuck(client);
             }
@@ -531,11 +544,17 @@ impl<'a> CommandPolicy<'a> {
 
     /// Whether messages are ready, and may only wait because one of this worker's has to run alone.
     fn awaits_lone_job(&self, client: &mut Client) -> bool {
-        if self.shared.running.load(Ordering::Acquire) == 0 {
-            return false;
-        }
+        self.shared.running.load(Ordering::Acquire) > 0 && self.has_ready_jobs(client)
+    }
+
+    /// The same for a limit of the queue.
+    fn has_limited_jobs(&self, client: &mut Client) -> bool {
+        ["concurrency", "rate"].iter().any(|limit| self.settings.number(limit).is_some()) && self.has_ready_jobs(client)
+    }
+
+    fn has_ready_jobs(&self, client: &mut Client) -> bool {
         let queues = client.queues(self.topic()).unwrap_or_default();
-        queues.iter().any(|queue| queue.group == self.args.group && queue.ready > 0)
+        queues.iter().any(|queue| queue.group == self.args.group && queue.ready > 0 && !queue.paused)
     }
 
     /// This is only for a hint, so an error is ignored.
@@ -628,17 +647,19 @@ impl<'a> CommandPolicy<'a> {
     }
 
     /// Counts a job for the summary, and prints its line of `--json`.
-    fn record(&self, client: &mut Client, run: &FinishedCommand, settled: &Settled) -> io::Result<()> {
-        let FinishedCommand { task, begun, status } = run;
-        let status = status.as_ref().ok().filter(|_| !matches!(settled, Settled::LeaseLost(_)));
+    fn record(&self, client: &mut Client, run: &FinishedJob, settled: &Settled) -> io::Result<()> {
+        let FinishedJob { task, begun, ending } = run;
+        let ending = ending.as_ref().ok().filter(|_| !matches!(settled, Settled::LeaseLost(_)));
         let (outcome, count) = match settled {
+            // It is as if the job had not been reserved.
+            Settled::Released => return Ok(()),
             Settled::Confirmed => ("confirmed", &self.shared.confirmed),
             Settled::GivenBack if self.is_last_delivery(client, task) => ("dead letter", &self.shared.dead),
             Settled::GivenBack => ("given back", &self.shared.given_back),
             Settled::Rejected => ("dead letter", &self.shared.dead),
             Settled::TimedOut => ("timed out", &self.shared.timed_out),
             Settled::Unrecorded(error)
-                if status.is_some()
+                if ending.is_some()
                     && (error.is_indeterminate() || error.is(Code::Halted) || error.is(Code::NotReplicated)) =>
             {
                 ("unknown", &self.shared.unknown)
@@ -647,13 +668,16 @@ impl<'a> CommandPolicy<'a> {
         };
         count.fetch_add(1, Ordering::AcqRel);
         if self.args.json {
-            let (code, signal) = (status.and_then(ExitStatus::code), status.and_then(ExitStatus::signal));
+            let (code, signal) = (ending.and_then(|it| it.exit_code), ending.and_then(|it| it.signal));
             let mut out = output();
-            let object = serde_json::json!({
+            let mut object = serde_json::json!({
                 "job": task.position.to_string(), "partition": task.position.partition,
-                "offset": task.position.offset, "deliveries": task.deliveries, "outcome": outcome,
+                "offset": task.position.offset, "deliveries": task.deliveries.unwrap_or(1), "outcome": outcome,
                 "exit_code": code, "signal": signal, "seconds": begun.elapsed().as_secs_f64(),
             });
+            if let Executor::WebApp(_) = self.shared.executor {
+                object["status"] = ending.and_then(|it| it.status).into();
+            }
             writeln!(out, "{object}")?;
             out.flush()?;
         }
@@ -662,7 +686,8 @@ impl<'a> CommandPolicy<'a> {
 
     fn is_last_delivery(&self, client: &mut Client, task: &Task) -> bool {
         let max = self.settings.number("max-deliveries").or_else(|| self.max_deliveries_of_topic(client));
-        max.is_some_and(|max| max > 0 && task.deliveries >= max) && !layout::is_of_dead_letters(&self.args.at.topic)
+        max.is_some_and(|max| max > 0 && task.deliveries.unwrap_or(1) >= max)
+            && !layout::is_of_dead_letters(&self.args.at.topic)
     }
 
     /// If the settings can't be read, the message counts as given back, which it is.
@@ -670,12 +695,6 @@ impl<'a> CommandPolicy<'a> {
         let settings = client.settings(self.topic()).ok()?;
         settings.iter().find(|(name, ..)| name == "max-deliveries")?.1.parse().ok()
     }
-}
-
-/// Why a command has failed: `exit code 1: no such address`.
-fn reason(status: ExitStatus, stderr: &str) -> String {
-    let how = status.code().map_or_else(|| status.to_string(), |code| format!("exit code {code}"));
-    if stderr.is_empty() { how } else { format!("{how}: {stderr}") }
 }
 
 fn ms(time: Duration) -> u64 {

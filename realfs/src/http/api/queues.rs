@@ -6,6 +6,7 @@ use super::openapi::{Json, extensible, raw, schema};
 use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
+use crate::queue_settings::with_defaults;
 use hyper::StatusCode;
 use plimsoll_client::{Error, SeekTo};
 use plimsoll_core::engine::config::Config;
@@ -34,6 +35,7 @@ fn schema_of(row: &QueueDefinition) -> Value {
     let numbers = match row.setting {
         QueueSetting::LeaseMs => 1..=Config::default().lease_ms_max,
         QueueSetting::RetryMs | QueueSetting::RetryMaxMs => 0..=Config::default().delay_ms_max,
+        QueueSetting::RatePeriodMs => 1..=row.max,
         _ => 0..=row.max,
     };
     setting_schema(row.words, &numbers, row.help)
@@ -135,7 +137,7 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
     let existed = !created.map_err(refusal)?;
     if existed {
         // A queue that was there keeps its settings. To answer 200 would say that it has those of the request.
-        let all = client.configure(call.topic(), call.group(), &[]).await?;
+        let all = with_defaults(client.configure(call.topic(), call.group(), &[]).await?);
         let differs = |(name, value): &&(String, String)| pairs.iter().any(|it| it.0 == name && it.1 != *value);
         if let Some((name, value)) = all.iter().find(differs) {
             let sentence =

@@ -184,10 +184,11 @@ function joinConsumer(topic, shares, all) {
   // A worker of the whole topic waits in every partition.
   metrics.waiting_consumers = Math.max(...each.map((one) => one.waiting_consumers));
   metrics.stuck_workers = Math.max(...each.map((one) => one.stuck_workers));
+  metrics.limited = Math.max(...each.map((one) => one.limited));
   metrics.longest_running_seconds = Math.max(...each.map((one) => one.longest_running_seconds));
   const lag = jobs(metrics).ready + jobs(metrics).blocked;
   const hasWork = lag + metrics.reserved_messages + metrics.delayed_messages > 0;
-  const isServed = metrics.reserved_messages + metrics.waiting_consumers + metrics.hung_messages > 0;
+  const isServed = metrics.reserved_messages + metrics.waiting_consumers + metrics.hung_messages + metrics.limited > 0;
   return { ...common, name: queue, isQueue: true, lag, age: hasWork ? common.age : 0, isServed };
 }
 
@@ -220,6 +221,9 @@ function sums(all) {
 
 /** @param {(number | null)[]} ages */
 const oldest = (ages) => Math.max(0, ...ages.map(Number)) || (ages.includes(null) ? null : 0);
+
+/** The setting for which the ready jobs of a queue wait, if there is one. @param {Consumer} queue */
+export const limitOf = ({ metrics }) => [null, "concurrency", "rate"][metrics.limited] ?? null;
 
 /** Jobs a second. Null as in `perSecond`. @param {Consumer} queue */
 export function doneRate({ topic, name, metrics }) {

@@ -1,6 +1,6 @@
 // Decides what is wrong, and shows it. docs/monitoring.md lists the rules.
 
-import { DEAD, broker, groupBy, sourceOf, sum } from "./broker.js";
+import { DEAD, broker, groupBy, limitOf, sourceOf, sum } from "./broker.js";
 import { address, button, el, named, show } from "./dom.js";
 import { age, bytes, count, duration, many } from "./format.js";
 
@@ -98,7 +98,8 @@ export const problemsOfConsumer = (one) => [...ofConsumer(one)];
 function* ofConsumer(one, where = `${one.topic} / ${one.name}`) {
   const href = groupAddress(one), about = { where, href, size: one.lag };
   const waits = one.isQueue ? many(one.lag, "job waits", "jobs wait") : many(one.lag, "message waits", "messages wait");
-  const text = `${waits}.${one.age ? ` Oldest: ${age(one)}.` : ""}`;
+  const cause = limitOf(one) ? ` for the queue's ${limitOf(one)}` : "";
+  const text = `${waits}${cause}.${one.age ? ` Oldest: ${age(one)}.` : ""}`;
   const lasts = (one.age ?? Infinity) >= GRACE_SECONDS, isOld = (one.age ?? 0) >= OLD_SECONDS;
   const damaged = one.metrics.damaged_messages;
   if (damaged) {

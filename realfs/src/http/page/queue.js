@@ -1,7 +1,7 @@
 // The page of a work queue, with a tab for each state of its jobs.
 
 import { api } from "./api.js";
-import { broker, jobs } from "./broker.js";
+import { broker, jobs, limitOf } from "./broker.js";
 import { queueCharts, recall } from "./charts.js";
 import { address, el, facts, heading, named, show, trail } from "./dom.js";
 import { failedIn, failedList, failedVersion } from "./failed.js";
@@ -176,8 +176,9 @@ export function queueView(topic, name, wanted = "ready") {
       return el("a", { href, "data-key": key, "aria-current": key === tab && "page" }, text, " ", pill);
     });
     const paused = queue.metrics.paused ? el("span", { class: "pill" }, "paused") : null;
+    const limited = limitOf(queue) && el("span", { class: "pill quiet" }, `limited by ${limitOf(queue)}`);
     show(head, [
-      heading([name, paused], pauseButton(queue), deleteButton(queue)),
+      heading([name, paused ?? limited], pauseButton(queue), deleteButton(queue)),
       facts([
         ["oldest", age(queue)], ["idle workers", count(queue.metrics.waiting_consumers)],
         ["failed ever", count(queue.metrics.dead_letters_total)],

@@ -1,6 +1,6 @@
 // The list of all work queues, with their jobs by state.
 
-import { broker, doneRate, jobs } from "./broker.js";
+import { broker, doneRate, jobs, limitOf } from "./broker.js";
 import { address, el, heading, named, note, pages, show, table } from "./dom.js";
 import { failedIn } from "./failed.js";
 import { NAMES, age, count, rate } from "./format.js";
@@ -23,7 +23,8 @@ const stateColumn = (head, tab) =>
 function nameCell(queue) {
   const name = named(queue.name, address("queue", queue.topic, queue.name));
   const paused = queue.metrics.paused ? el("span", { class: "pill quiet" }, "paused") : null;
-  return dotted(problemsOfConsumer(queue), el("span", { class: "dotted-name" }, name, paused));
+  const limited = limitOf(queue) && el("span", { class: "pill quiet" }, `limited by ${limitOf(queue)}`);
+  return dotted(problemsOfConsumer(queue), el("span", { class: "dotted-name" }, name, paused ?? limited));
 }
 
 /** @param {() => void} redraw @returns {import("./dom.js").Column<Queue>[]} */

@@ -29,6 +29,24 @@ pub(crate) struct JobCounts {
     pub(crate) hung: u64,
     /// Workers whose slots are all held by such runs.
     pub(crate) stuck_workers: u64,
+    /// Why jobs that are ready have to wait.
+    pub(crate) limited_by: Option<QueueLimit>,
+}
+
+/// A setting that holds jobs back (P26). The number is that of its metric.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum QueueLimit {
+    Concurrency = 1,
+    Rate = 2,
+}
+
+impl QueueLimit {
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            QueueLimit::Concurrency => "concurrency",
+            QueueLimit::Rate => "rate",
+        }
+    }
 }
 
 /// One line of `CONSUMERS`. [`ConsumerStatus`] is closed, because it was released.

@@ -62,6 +62,9 @@ commands! {
     /// Gives a message back. Without a delay, the queue's `retry-ms` applies. `error`: why the delivery has failed.
     Abort { offset: u64, delay_ms: Option<u64>, error: Option<String> } verb "ABORT", needs Consume;
 
+    /// Gives a message back that its consumer could not begin. The delivery does not count.
+    Release { offset: u64, delay_ms: u64 } verb "RELEASE", needs Consume;
+
     /// Makes a message a dead letter, however often it was delivered.
     Reject { offset: u64, error: Option<String> } verb "REJECT", needs Consume;
 

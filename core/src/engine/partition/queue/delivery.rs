@@ -4,6 +4,7 @@
 
 use super::Queue;
 use super::lease_table::{Delivery, QueueLimits, Reader, TakenMessage};
+use super::limits::Allowance;
 use crate::engine::api::{Claim, Messages, OperationId, Reply, command};
 use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
@@ -136,6 +137,12 @@ impl Queue {
         self.skip_removed(cx, topic, op.id);
         self.look_ahead(cx, topic);
         let (bounds, limit) = (self.bounds(cx, topic, worker), self.unseen_limit(cx, topic));
+        let max = max.min(self.allowance(now).jobs());
+        if max == 0 && self.share.has_ready(limit, bounds, now) && self.waits_for_limit(now) {
+            self.journal.flush(cx, &self.share);
+            self.changed(cx, topic);
+            return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
+        }
         let reader = Reader { consumer: &consumer, by: op.id };
         let mut taken = self.take(topic, max, limit, bounds, reader, now);
         if taken.is_empty() && self.share.backlog.ready() > 0 {
@@ -275,12 +282,17 @@ impl Queue {
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        claiming: ClaimRequest,
+        mut claiming: ClaimRequest,
     ) -> Option<Outcome> {
         cx.io.spend(self.share.pending() * meter::ENTRY);
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let (deliveries_max, lease) = (self.deliveries_max(topic), cx.now()..claiming.until);
-        let taken = self.share.claim(&claiming.claim, deliveries_max, claiming.shares_reply, reader, lease);
+        let Allowance { slots, tokens } = self.allowance(cx.now());
+        // A consumer that asks for its own jobs again begins none.
+        if !claiming.claim.own {
+            claiming.claim.max = claiming.claim.max.min(tokens);
+        }
+        let taken = self.share.claim(&claiming.claim, deliveries_max, claiming.shares_reply, slots, reader, lease);
         let outcome =
             (!taken.is_empty()).then(|| self.begin_reading(cx, topic, op, taken, ReadPurpose::Claim(claiming)));
         self.changed(cx, topic);
@@ -304,6 +316,7 @@ impl Queue {
             taken.sort_unstable_by_key(|taken| taken.offset);
             reply_bytes = reply_bytes.min(bytes);
         }
+        self.reading += taken.len() as u64;
         // Not the visible offset: a message that was delivered before may be above that after a restart.
         let (log, limit, op) = (topic.log.clone(), topic.log.durable(), op.clone());
         self.deliveries.spawn(cx, topic.log.in_use(), |io| async move {
@@ -320,6 +333,7 @@ impl Queue {
         topic: &mut PartitionState,
         DeliveryResult { op, purpose, taken, mut read }: DeliveryResult,
     ) {
+        self.reading -= taken.len() as u64;
         let mut is_screened = false;
         let cancellations = self.share.cancellations();
         let has_cancelled = cancellations.end() > 0 && taken.iter().any(|it| cancellations.contains(it.offset.0));
@@ -398,6 +412,7 @@ impl Queue {
         let kept = Queue::kept_lease(&op.caller, request.lease_ms);
         let delivery = Delivery { kept, ..Delivery::new(cx.now(), read.offsets.len() as u32) };
         read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, request.lease_ms));
+        self.count_towards_rate(read.offsets.len(), cx.now());
         // The log says which offsets are gone. Some of them were confirmed, or another consumer still has them. Each of
         // the others is lost for this queue, and belongs to exactly one gap.
         let mut gone: Vec<OffsetRun> = Vec::new();
@@ -440,6 +455,7 @@ impl Queue {
         if is_whole {
             let delivery = Delivery { kept, ..Delivery::new(now, read.offsets.len() as u32) };
             read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, 0));
+            self.count_towards_rate(if claiming.claim.own { 0 } else { read.offsets.len() }, now);
         }
         // What did not fit into the reply, is damaged, or is gone from the log goes back to whoever had it.
         self.put_back(cx, op, taken, &[], now);

@@ -395,6 +395,11 @@ impl LeaseTable {
         (self.pending.len() - self.ready.len()) as u64
     }
 
+    /// The same without those that are dying.
+    pub(super) fn at_consumers(&self) -> u64 {
+        self.held() - self.dying.len() as u64
+    }
+
     /// How many messages can be delivered for the first time.
     pub(super) fn room_for_new(&self, bounds: QueueLimits) -> u64 {
         bounds.held_max.saturating_sub(self.held()).min(bounds.pending_max.saturating_sub(self.pending()))
@@ -402,7 +407,7 @@ impl LeaseTable {
 
     /// The message that is delivered again next. Dead letters that wait for their topic don't hold it back.
     fn next_again(&self, bounds: QueueLimits, now: Instant) -> Option<Offset> {
-        if self.ready.is_empty() || self.held() - (self.dying.len() as u64) >= bounds.held_max {
+        if self.ready.is_empty() || self.at_consumers() >= bounds.held_max {
             return None;
         }
         self.due(bounds.worker, now).next()
@@ -498,7 +503,8 @@ impl LeaseTable {
     /// Whether it is pending, but goes to the backlog if it turns out to be scheduled.
     pub(super) fn may_be_deferred(&self, offset: Offset) -> bool {
         self.pending.get(&offset).is_some_and(|pending| {
-            pending.deliveries == 0 && !pending.is_promoted && !matches!(pending.state, LeaseState::Dying(_))
+            let is_new = pending.deliveries == 0 && pending.reason == Reason::Restarted;
+            is_new && !pending.is_promoted && !matches!(pending.state, LeaseState::Dying(_))
         })
     }
 
@@ -558,11 +564,13 @@ impl LeaseTable {
 
     /// CLAIM: takes messages again that were delivered and are not confirmed, with a lease that ends at `until`. A message
     /// that was delivered often enough becomes a dead letter instead. `shares_reply`: it takes no last delivery.
+    /// `free_slots`: it takes at most so many that no consumer has. The others run already.
     pub(super) fn claim(
         &mut self,
         claim: &Claim,
         deliveries_max: Option<u64>,
         shares_reply: bool,
+        mut free_slots: u64,
         reader: Reader<'_>,
         Range { start: now, end: until }: Range<Instant>,
     ) -> Vec<TakenMessage> {
@@ -579,6 +587,10 @@ impl LeaseTable {
         let (mut wanted, mut count, mut max) = (Vec::new(), 0, claim.max);
         for (offset, pending) in named.chain(all).filter(|(_, pending)| is_wanted(pending)) {
             let is_delivered = !pending.is_exhausted(deliveries_max);
+            if is_delivered && pending.state.consumer().is_none() {
+                let Some(left) = free_slots.checked_sub(1) else { continue };
+                free_slots = left;
+            }
             if is_delivered {
                 let batch_max = pending.batch_max(deliveries_max);
                 max = if shares_reply && batch_max == 1 { 0 } else { max.min(batch_max) };
@@ -907,6 +919,20 @@ impl LeaseTable {
         }
         let due = if has_failed { due.after_ms(self.backoff.delay_ms(pending.deliveries)) } else { due };
         self.retry_or_die(offset, Pending { reason, state: LeaseState::Ready { due }, ..pending }, deliveries_max);
+    }
+
+    /// Ends a lease as if its delivery had not been made. `may_be_promoted`: a restart may have forgotten that it is.
+    pub(super) fn release(&mut self, offset: Offset, due: Instant, may_be_promoted: bool) {
+        let mut pending = self.remove(offset).expect("it has a lease");
+        pending.deliveries = pending.deliveries.saturating_sub(1);
+        if pending.deliveries == 0 {
+            // It was due, whatever its headers say.
+            (pending.reason, pending.is_promoted) = (Reason::Aborted, may_be_promoted);
+        }
+        if pending.deliveries < FAILING_DELIVERIES {
+            self.failing.remove(&offset);
+        }
+        self.insert(offset, Pending { state: LeaseState::Ready { due }, ..pending });
     }
 
     fn retry_or_die(&mut self, offset: Offset, pending: Pending, deliveries_max: Option<u64>) {
@@ -1261,7 +1287,7 @@ mod tests {
     fn claim(share: &mut LeaseTable, connection: u64, only: &[u64]) -> Vec<TakenMessage> {
         let claim = Claim { own: false, idle_ms: 0, from: 0, max: 9, only: only.to_vec() };
         let reader = Reader { consumer: &consumer(connection), by: ticket(connection) };
-        share.claim(&claim, None, false, reader, Instant(5)..Instant(99))
+        share.claim(&claim, None, false, u64::MAX, reader, Instant(5)..Instant(99))
     }
 
     /// Even with the longest possible lease, the message belongs to the consumer and counts as delivered.

@@ -8,6 +8,7 @@ use crate::engine::api::{DoneJob, Level, Reply};
 use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, ErrorKind, RequestError};
+use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::Kind;
 use crate::engine::format::journal::{self, OffsetRun, PendingDeadLetter, Reason};
 use crate::engine::format::layout;
@@ -218,6 +219,31 @@ impl Queue {
         self.give_back_for(cx, topic, offset, delay_ms);
         self.changed(cx, topic);
         Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
+    }
+
+    /// Gives back a job that its worker could not begin, and takes back the count of that delivery. The reply waits until
+    /// both records are written. A crash between them leaves the count too high by one, as an ABORT would.
+    pub(in crate::engine::partition) fn release_job(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        offset: Offset,
+        delay_ms: u64,
+    ) -> HandlerResult {
+        self.check_reserved(op, &[offset], "nothing was given back")?;
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(wait);
+        }
+        let may_be_promoted = cx.io.enabled_features().contains(FrameFeatures::PROMOTED_JOBS);
+        self.share.release(offset, cx.now().after_ms(delay_ms), may_be_promoted);
+        let due_ms = self.share.stored_due_ms(offset, cx.io.now()).expect("it is pending");
+        cx.outbox.push(op.id, Output::Held(Reply::Aborted { offset: offset.0 }));
+        self.journal.push(journal::encode_abort(offset.0, due_ms), None);
+        self.journal.push(journal::encode_abort(offset.0, journal::NOT_BEGUN), Some(op.id));
+        self.journal.flush(cx, &self.share);
+        self.changed(cx, topic);
+        Ok(Outcome::Pending)
     }
 
     /// Makes a job a dead letter at once. After a crash before the reply it may be delivered again.

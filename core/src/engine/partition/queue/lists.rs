@@ -70,6 +70,7 @@ impl Queue {
             failing: self.share.failing(),
             hung: self.share.still_running.told().count() as u64,
             stuck_workers: self.share.still_running.stuck_workers(),
+            limited_by: self.reached_limit(cx.now()).filter(|_| status.ready > 0 && !status.paused),
         };
         let mut report = QueueReport { status, dead_letters, details, ..QueueReport::default() };
         for run in self.share.running(cx.now()) {

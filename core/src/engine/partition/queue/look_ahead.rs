@@ -191,7 +191,7 @@ impl Queue {
         cx: &Context,
         topic: &PartitionState,
     ) -> Result<(), RequestError> {
-        if self.look.unreadable.is_none() || self.can_deliver(cx, topic) || topic.is_paused(&self.name) {
+        if self.look.unreadable.is_none() || self.has_job_for(cx, topic, None) || topic.is_paused(&self.name) {
             return Ok(());
         }
         self.check_no_damage_blocks(topic)

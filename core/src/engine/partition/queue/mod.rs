@@ -10,9 +10,10 @@
 //! | `hidden.rs` | markers and aborted records |
 //! | `waiting.rs` | WAITING and CANCEL |
 //! | `settings.rs` | CONFIGURE |
-//! | `leases.rs` | CONFIRM, ABORT, REJECT, EXTEND, STEAL and the timeout |
+//! | `leases.rs` | CONFIRM, ABORT, RELEASE, REJECT, EXTEND, STEAL and the timeout |
 //! | `workers.rs`, `still_running.rs` | leases that outlast a restart, and BUSY |
 //! | `lists.rs`, `done_jobs.rs` | QUEUES, PENDING, CONSUMERS and DONE |
+//! | `limits.rs` | `concurrency` and `rate` |
 //! | `promotion.rs` | PROMOTE |
 //! | `run_times.rs` | finds the jobs that hang |
 //! | `dead_letters.rs` | gives up on a message |
@@ -29,6 +30,7 @@ mod holds;
 mod journal;
 mod lease_table;
 mod leases;
+mod limits;
 mod lists;
 mod look_ahead;
 mod members;
@@ -64,6 +66,7 @@ use crate::engine::log::{Driver, LogHandle, LogProgress};
 use crate::engine::operation::{Caller, Consumer, Operation, WakeCondition};
 use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::{Instant, Offset};
+use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -71,6 +74,7 @@ use dead_letters::DeadLetters;
 use done_jobs::DoneJobs;
 use journal::Journal;
 use lease_table::{LeaseTable, QueueLimits};
+use limits::{Limits, Membership};
 use look_ahead::LookAhead;
 use members::Members;
 
@@ -108,6 +112,12 @@ pub(super) struct Queue {
     /// The open connections that have got messages, and those of workers that have asked for some.
     callers: OrderedMap<ConnectionId, Caller>,
     deliveries: Tasks<delivery::DeliveryResult>,
+    /// How many messages these tasks read.
+    reading: u64,
+    limits: Option<Limits>,
+    membership: Option<Box<Membership>>,
+    /// It had its limits in an earlier process, and has not joined their limiter yet.
+    may_have_spent_tokens: bool,
     /// See `throttle.rs`. The next RESERVE removes those that no consumer has any more.
     lone_jobs: OrderedSet<Offset>,
     timer: Option<Instant>,
@@ -148,12 +158,17 @@ impl Queue {
             done: DoneJobs::new(&cx.memory),
             callers,
             deliveries,
+            reading: 0,
+            limits: None,
+            membership: None,
+            may_have_spent_tokens: false,
             lone_jobs: OrderedSet::new(),
             timer: None,
             last_turn: 0,
             holds: Vec::new(),
         };
         queue.reconfigure(cx);
+        queue.may_have_spent_tokens = queue.limits.is_some() && queue.maker.is_empty();
         queue
     }
 
@@ -339,6 +354,7 @@ impl Queue {
             self.dead_letters.next_retry(),
             self.next_due(cx),
             self.next_read_of_damage(cx, topic),
+            self.next_token(cx.now()),
         ];
         let next = next.into_iter().flatten().min();
         let (at, timer) = (next.filter(|_| cx.is_serving()), Timer::Queue(self.key()));
@@ -354,7 +370,8 @@ impl Queue {
     }
 
     /// Call this when messages may have become ready.
-    fn wake(&self, cx: &mut Context, topic: &PartitionState) {
+    fn wake(&mut self, cx: &mut Context, topic: &PartitionState) {
+        self.update_limiter(cx, topic);
         if topic.waiters.count(&WakeCondition::Message(self.key())) > 0 {
             cx.notify(Notice::Ready(self.key()));
         }
@@ -380,6 +397,11 @@ impl Queue {
     }
 
     fn can_deliver_to(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
+        self.has_job_for(cx, topic, worker) && !self.waits_for_limit(cx.now())
+    }
+
+    /// The same without `concurrency` and `rate`.
+    fn has_job_for(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
         let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
         let is_ready = self.share.has_ready(limit, self.bounds(cx, topic, worker), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.

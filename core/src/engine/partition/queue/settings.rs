@@ -2,6 +2,7 @@
 
 use super::Queue;
 use super::lease_table::Backoff;
+use super::limits::Limits;
 use crate::engine::api::Reply;
 use crate::engine::context::Context;
 use crate::engine::error::{ErrorKind, RequestError};
@@ -68,6 +69,7 @@ impl Queue {
 
     pub(super) fn apply_settings(&mut self, cx: &Context) {
         self.share.set_timeout(self.timeout_ms());
+        self.limits = Limits::of(&self.toml.queue);
         let (settings, longest) = (&self.toml.queue, QueueSetting::RetryMaxMs);
         let first_ms = settings.get_or_default(QueueSetting::RetryMs);
         let longest_ms = settings.get(longest).unwrap_or(settings.get_or_default(longest).max(first_ms));
@@ -82,8 +84,13 @@ impl Queue {
         all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, None)));
         all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
         all.set(QueueSetting::RetryMaxMs, Some(self.share.backoff.longest_ms));
-        // The reply stays as released programs know it, unless this is used.
-        all.set(QueueSetting::TimeoutMs, self.timeout_ms());
+        // The reply stays as released programs know it, unless these are used.
+        for setting in [QueueSetting::TimeoutMs, QueueSetting::Concurrency, QueueSetting::Rate] {
+            all.set(setting, self.toml.queue.get(setting).filter(|value| *value > 0));
+        }
+        if all.get(QueueSetting::Rate).is_none() {
+            all.set(QueueSetting::RatePeriodMs, self.toml.queue.get(QueueSetting::RatePeriodMs));
+        }
         if !caller.usage().wants_job_details {
             all.set(QueueSetting::RedisLease, None);
         }
@@ -155,6 +162,8 @@ pub(in crate::engine::partition) fn check_settings(
             (QueueSetting::LeaseMs, format!("lease-ms must be 1 to {lease_ms_max} (--max-lease)"))
         } else if let Some(setting) = first_over([QueueSetting::RetryMs, QueueSetting::RetryMaxMs], delay_ms_max) {
             (setting, format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)"))
+        } else if settings.get(QueueSetting::RatePeriodMs) == Some(0) {
+            (QueueSetting::RatePeriodMs, "rate-period-ms must be at least 1".into())
         } else if layout::is_of_dead_letters(&topic.name)
             && let Some(setting) = first_over([QueueSetting::MaxDeliveries, QueueSetting::ExpireMs], 0)
         {

@@ -112,7 +112,8 @@ impl Queue {
             return Reply::Reassigned(alloc::vec::Vec::new());
         }
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
-        let mut taken = self.share.claim(claim, None, false, reader, cx.now()..cx.now().after_ms(lease_ms));
+        let (slots, lease) = (self.allowance(cx.now()).slots, cx.now()..cx.now().after_ms(lease_ms));
+        let mut taken = self.share.claim(claim, None, false, slots, reader, lease);
         let size = taken.len() as u32;
         taken.retain(|taken| self.share.reassign(taken.offset, cx.now(), size));
         if !taken.is_empty() {

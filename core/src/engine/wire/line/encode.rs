@@ -226,9 +226,12 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
                 let waiting = [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)];
                 counts_above_zero(out, waiting);
                 counts_above_zero(out, [(" longestMs=", *longest_ms), (" slow=", *slow)]);
-                let JobCounts { done, failing, hung, stuck_workers } = *details;
+                let JobCounts { done, failing, hung, stuck_workers, limited_by } = *details;
                 counts_above_zero(out, [(" done=", done), (" failing=", failing)]);
                 counts_above_zero(out, [(" hung=", hung), (" stuckWorkers=", stuck_workers)]);
+                if let Some(limit) = limited_by {
+                    text(out, " limitedBy=", limit.as_str());
+                }
                 out.push(b'\n');
             }
             return encode_end(out, queues.len() as u64);

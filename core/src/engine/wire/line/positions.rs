@@ -15,13 +15,14 @@ enum Offsets {
     ManyAfterGroup,
 }
 
-const VERBS: [(&str, Offsets); 13] = [
+const VERBS: [(&str, Offsets); 14] = [
     ("CONFIRM", Offsets::ManyAfterGroup),
     ("CANCEL", Offsets::ManyAfterGroup),
     ("ACK", Offsets::OneAfterGroup),
     ("EXTEND", Offsets::OneAfterGroup),
     ("BUSY", Offsets::OneAfterGroup),
     ("ABORT", Offsets::OneAfterGroup),
+    ("RELEASE", Offsets::OneAfterGroup),
     ("REJECT", Offsets::OneAfterGroup),
     ("PROMOTE", Offsets::OneAfterGroup),
     ("STEAL", Offsets::OneAfterGroup),

@@ -24,7 +24,7 @@ const TOPICS_MAX: usize = 100;
 type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, Read); 48] = [
+static VERBS: [(Verb, Read); 49] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -118,6 +118,10 @@ static VERBS: [(Verb, Read); 48] = [
         };
         let (delay_ms, error) = (Some(delay_ms).filter(|ms| *ms > 0), error.filter(|error| !error.is_empty()));
         Ok(command::Abort { topic, group, offset, delay_ms, error }.into())
+    }),
+    (Verb { name: "RELEASE", usage: "RELEASE [@topic] <group> <offset> [<delay ms>]" }, |words| {
+        let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);
+        Ok(command::Release { topic, group, offset, delay_ms: words.number_or("the delay in ms", 0)? }.into())
     }),
     (Verb { name: "REJECT", usage: "REJECT [@topic] <group> <offset> [reason=<text>]" }, |words| {
         let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);

@@ -1,0 +1,85 @@
+//! What runs the jobs of `queue work`: a command, or a web application.
+
+use super::super::exec::{Runner, Task};
+use super::super::failure::Failure;
+use super::super::signals::StopRequests;
+use super::super::stdout;
+use super::ending::{Ending, Verdict};
+use super::web_app::{self, WebApp};
+use std::io;
+use std::ops::{ControlFlow, RangeInclusive};
+use std::os::unix::process::ExitStatusExt;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The shell gives the higher ones a meaning of its own.
+const EXIT_CODES: RangeInclusive<u16> = 1..=125;
+const STATUSES: RangeInclusive<u16> = 300..=599;
+
+/// The flags.
+#[derive(clap::Args, Debug)]
+#[group(skip)]
+pub(super) struct Args {
+    /// The command for each message
+    #[arg(long, value_name = "COMMAND", required_unless_present = "url", conflicts_with = "url")]
+    exec: Option<String>,
+    /// End the command's input with a newline, if the message has none. Without one, `while read line` skips the last line
+    #[arg(long, conflicts_with = "url")]
+    newline: bool,
+    #[command(flatten)]
+    app: web_app::Args,
+    /// At these exit codes, or with --url these statuses, the message becomes a dead letter at once, without retries
+    #[arg(long, value_name = "CODES", value_delimiter = ',')]
+    reject_on: Vec<u16>,
+}
+
+pub(super) enum Executor {
+    Command { runner: Runner, reject_on: Vec<u16> },
+    WebApp(Box<WebApp>),
+}
+
+impl Executor {
+    /// Checks the flags, and takes over SIGTERM and SIGINT. `prints_to_stderr`: the output of commands goes there.
+    pub(super) fn new(args: &Args, prints_to_stderr: bool) -> Result<Executor, Failure> {
+        let (valid, what) = if args.exec.is_some() { (EXIT_CODES, "exit codes") } else { (STATUSES, "statuses") };
+        if let Some(wrong) = args.reject_on.iter().find(|code| !valid.contains(code)) {
+            let (first, last) = valid.into_inner();
+            return Err(Failure::Usage(format!("--reject-on takes {what} from {first} to {last}, not {wrong}")));
+        }
+        let reject_on = args.reject_on.clone();
+        let Some(script) = &args.exec else { return Ok(Executor::WebApp(WebApp::new(&args.app, reject_on)?.into())) };
+        let runner = Runner::new("queue work", script, args.newline)?.printing_to_stderr(prints_to_stderr);
+        Ok(Executor::Command { runner, reject_on })
+    }
+
+    pub(super) fn stop_requests(&self) -> &StopRequests {
+        match self {
+            Executor::Command { runner, .. } => runner.stop_requests(),
+            Executor::WebApp(app) => app.stop_requests(),
+        }
+    }
+
+    /// Runs a job until it ends, or its lease is lost. An error: the next job would fail too, so the worker stops.
+    pub(super) fn run(&self, task: &Task, is_lease_lost: &AtomicBool) -> Result<Ending, Failure> {
+        let is_lost = || is_lease_lost.load(Ordering::Relaxed);
+        let (runner, reject_on) = match self {
+            Executor::Command { runner, reject_on } => (runner, reject_on),
+            Executor::WebApp(app) => return Ok(app.post(task, is_lost)),
+        };
+        let tick = || if is_lost() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+        let (status, stderr) = runner.run_noting(task, tick)?;
+        let verdict = if status.success() {
+            Verdict::Done
+        } else if stdout::is_abandoned() {
+            // As in `queue work | head`: every command that prints would die of SIGPIPE.
+            return Err(Failure::Output(io::ErrorKind::BrokenPipe.into()));
+        } else if reject_on.iter().any(|code| status.code() == Some((*code).into())) {
+            Verdict::Rejected
+        } else {
+            Verdict::Failed
+        };
+        let how = status.code().map_or_else(|| status.to_string(), |code| format!("exit code {code}"));
+        let reason = if stderr.is_empty() { how } else { format!("{how}: {stderr}") };
+        let (exit_code, signal) = (status.code(), status.signal());
+        Ok(Ending { exit_code, signal, summary: status.to_string(), ..Ending::new(verdict, reason) })
+    }
+}

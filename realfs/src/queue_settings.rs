@@ -1,0 +1,15 @@
+//! The settings of a work queue, as the command line and HTTP show and compare them.
+
+use plimsoll_core::engine::queue_settings::QUEUE_SETTINGS;
+
+/// Completes the reply to CONFIGURE, which lists the later settings only if they are used. Their order is that of the
+/// table, and those of a newer broker come last.
+pub(crate) fn with_defaults(mut listed: Vec<(String, String)>) -> Vec<(String, String)> {
+    for row in QUEUE_SETTINGS {
+        if listed.iter().all(|(name, _)| name != row.name) {
+            listed.push((row.name.to_owned(), row.show(row.default)));
+        }
+    }
+    listed.sort_by_key(|(name, _)| QUEUE_SETTINGS.iter().position(|row| row.name == name).unwrap_or(usize::MAX));
+    listed
+}

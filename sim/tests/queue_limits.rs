@@ -1,0 +1,130 @@
+//! The `concurrency` and the `rate` of a work queue hold for all its partitions and consumers together (P26).
+
+use crate::common::{plain, started};
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_sim::harness::Harness;
+
+struct Shop(Harness);
+
+impl Shop {
+    /// The topic `t` has four partitions with five jobs each, and the queue `q`.
+    fn new(settings: &str) -> Shop {
+        let mut shop = Shop(started(plain()));
+        let operator = shop.worker();
+        shop.expect(operator, "CREATE @t partitions=4", "CREATED");
+        shop.expect(operator, &format!("OPEN @t q start {settings}"), "OPENED");
+        for job in 0..20 {
+            shop.expect(operator, &format!("PUB @t%23{} DURABLE x", job % 4), "OK");
+        }
+        shop
+    }
+
+    fn worker(&mut self) -> ConnectionId {
+        let connection = self.0.connect();
+        self.expect(connection, "ENABLE partitions job-details", "ENABLED");
+        connection
+    }
+
+    #[track_caller]
+    fn expect(&mut self, connection: ConnectionId, request: &str, part: &str) {
+        let reply = self.0.ask(connection, format!("{request}\n").as_bytes());
+        assert!(reply.contains(part), "{request}: {reply}");
+    }
+
+    /// A worker that has asked this partition for a job, and waits.
+    fn waits_at(&mut self, partition: u32) -> ConnectionId {
+        let worker = self.worker();
+        assert_eq!(self.0.ask(worker, format!("RESERVE @t%23{partition} q 9 60000 600000\n").as_bytes()), "");
+        worker
+    }
+
+    fn jobs_of(&mut self, worker: ConnectionId) -> usize {
+        self.0.replies(worker).matches("MSG ").count()
+    }
+}
+
+#[test]
+fn p26_four_partitions_hand_out_no_more_than_the_concurrency_and_each_end_of_a_job_frees_its_slot() {
+    for end in ["CONFIRM @t q 0:0", "ABORT @t q 0:0 60000", "RELEASE @t q 0:0 60000", "REJECT @t q 0:0", "QUIT"] {
+        let mut shop = Shop::new("concurrency=2");
+        let (first, second) = (shop.worker(), shop.worker());
+        shop.expect(first, "RESERVE @t q 1 0 60000", "END 1");
+        shop.expect(second, "RESERVE @t q 9 0 60000", "END 1");
+        shop.expect(second, "RESERVE @t q 9 0 60000", "END 0");
+        shop.expect(second, "QUEUES @t", "limitedBy=concurrency");
+        let waiting = shop.waits_at(3);
+        shop.expect(first, end, "");
+        shop.0.advance_ms(1);
+        assert_eq!(shop.jobs_of(waiting), 1, "{end}");
+    }
+}
+
+#[test]
+fn p26_a_higher_limit_and_the_deletion_of_a_partitions_queue_wake_the_workers() {
+    for (change, jobs) in
+        [("CONFIGURE @t q concurrency=3", 2), ("CONFIGURE @t q concurrency=0", 5), ("DELETE @t%230 q", 1)]
+    {
+        let mut shop = Shop::new("concurrency=1");
+        let first = shop.worker();
+        shop.expect(first, "RESERVE @t%230 q 9 0 60000", "END 1");
+        let waiting = shop.waits_at(2);
+        shop.expect(first, change, "");
+        assert_eq!(shop.jobs_of(waiting), jobs, "{change}");
+    }
+}
+
+#[test]
+fn p26_the_workers_of_single_partitions_take_turns_at_the_rate() {
+    let mut shop = Shop::new("rate=5");
+    let first = shop.worker();
+    shop.expect(first, "RESERVE @t%230 q 9 0 60000", "END 1");
+    shop.expect(first, "QUEUES @t", "limitedBy=rate");
+    let workers = [0, 0, 1, 2].map(|partition| shop.waits_at(partition));
+    for expected in [[0, 0, 1, 0], [0, 0, 0, 1], [1, 0, 0, 0], [0, 1, 0, 0]] {
+        shop.0.advance_ms(199);
+        assert_eq!(workers.map(|worker| shop.jobs_of(worker)), [0; 4]);
+        shop.0.advance_ms(1);
+        assert_eq!(workers.map(|worker| shop.jobs_of(worker)), expected);
+    }
+}
+
+#[test]
+fn p26_a_restart_causes_no_burst_and_counts_the_leases_that_it_keeps() {
+    let mut shop = Shop::new("rate=100 rate-period-ms=100000 concurrency=4");
+    let worker = shop.worker();
+    shop.expect(worker, "WORKER token=1", "OK");
+    shop.expect(worker, "RESERVE @t q 9 0 60000", "END 3");
+    shop.0.kill_and_restart(plain());
+    let worker = shop.worker();
+    shop.expect(worker, "RESERVE @t q 9 0 60000", "END 0");
+    shop.0.advance_ms(10_000);
+    shop.expect(worker, "RESERVE @t q 9 0 60000", "END 1");
+}
+
+#[test]
+fn p26_a_claim_takes_running_jobs_at_the_limit_but_begins_no_other() {
+    let mut shop = Shop::new("concurrency=2");
+    let (first, second) = (shop.worker(), shop.worker());
+    shop.expect(first, "RESERVE @t%230 q 2 0 60000", "END 2");
+    shop.expect(first, "ABORT @t q 0:0", "ABORTED");
+    shop.expect(first, "RESERVE @t%231 q 2 0 60000", "END 1");
+    shop.expect(second, "CLAIM @t%230 q 9 0 60000", "MSG 1 x\nEND 1");
+}
+
+#[test]
+fn p15_a_job_that_is_released_keeps_its_deliveries_and_its_promotion_across_restarts() {
+    let mut shop = Shop(started(plain()));
+    let mut worker = shop.worker();
+    shop.expect(worker, "OPEN q start max-deliveries=1", "OPENED");
+    shop.expect(worker, "PUBN DURABLE 1 delay=86400000\nx", "OK 0");
+    shop.expect(worker, "PROMOTE q 0", "PROMOTED 1");
+    for _ in 0..3 {
+        shop.expect(worker, "WORKER token=1\nRESERVE q 1 0 60000 META", "deliveries=1");
+        for request in ["WORKER token=1\nRELEASE q 0", "PING"] {
+            shop.0.kill_and_restart(plain());
+            worker = shop.worker();
+            shop.expect(worker, request, "");
+        }
+    }
+    shop.expect(worker, "RESERVE q 1 0 60000\nRELEASE q 0 60000\nPROMOTE q 0", "PROMOTED 1");
+}
