@@ -13,6 +13,7 @@
 //!   `outcomes.rs`. `kafka_commits.rs` reads and completes what the coordinator has stored.
 //! - `correction.rs` finds one wrong byte by its checksum. `settings.rs` salvages settings, and `partitions.rs` gives a
 //!   partition what `siblings.rs` finds in the others. `losses.rs` counts what readers miss.
+//! - `creation_time.rs` dates a log that has lost its settings file.
 //! - `spare.rs` says what the commit log gives in the place of damaged frames.
 //! - `carry_out.rs` keeps the damaged files and writes them again.
 //! - `originals.rs` reads the files as they were before, also if an earlier run was interrupted.
@@ -20,6 +21,7 @@
 mod carry_out;
 mod commit_log;
 mod correction;
+mod creation_time;
 mod epoch;
 mod format_file;
 mod identify;

@@ -3,6 +3,7 @@
 use super::Options;
 use super::commit_log::CommitLog;
 use super::correction::{self, CORRECTED, CORRECTED_NOTE};
+use super::creation_time;
 use super::identify::{FoundLog, RepairError, identify};
 use super::kafka_commits::KafkaCommits;
 use super::key_order;
@@ -80,7 +81,10 @@ impl Survey<'_> {
 
     /// Plans the repair of a topic like [`Survey::topic`], but also if its directory is empty or missing.
     pub(super) async fn log_of_topic(&mut self, name: LogName) -> Result<(), RepairError> {
-        let log = self.identify(name).await?;
+        let mut log = self.identify(name).await?;
+        if !log.is_toml_whole {
+            log.toml.created_ms = self.new_creation_time(&log).await?;
+        }
         let topic = &log.name.topic;
         let mut delivered = 0;
         for entry in self.originals.list(&layout::queues(&log.dir)).await? {
@@ -153,7 +157,10 @@ impl Survey<'_> {
         if self.originals.list(&name.dir()).await?.is_empty() {
             return Ok(0);
         }
-        let log = self.identify(name).await?;
+        let mut log = self.identify(name).await?;
+        if !log.is_toml_whole {
+            log.toml.created_ms = self.new_creation_time(topic).await?;
+        }
         // A journal whose oldest segments were removed starts with a checkpoint. If that checkpoint is lost, nothing
         // says what was confirmed, and the queue begins at the topic's log start offset.
         let next = if log.start() == 0 { log.toml.begins } else { topic.start() };
@@ -232,6 +239,11 @@ impl Survey<'_> {
             self.nameless.push(log.name.clone());
         }
         Ok(log)
+    }
+
+    /// The creation time for `topic`, or for one of its work queues, if the true one is lost.
+    async fn new_creation_time(&self, topic: &FoundLog) -> Result<i64, RepairError> {
+        creation_time::after_dead_letters(self.originals, &self.redo, topic.toml.name_in(&topic.name.topic)).await
     }
 
     /// Plans a new journal segment at `base` that holds the state of a work queue. Returns the number of its frames.
