@@ -69,7 +69,10 @@ fn p26_a_higher_limit_and_the_deletion_of_a_partitions_queue_wake_the_workers() 
         shop.expect(first, "RESERVE @t%230 q 9 0 60000", "END 1");
         let waiting = shop.waits_at(2);
         shop.expect(first, change, "");
-        assert_eq!(shop.jobs_of(waiting), jobs, "{change}");
+        // A change reaches the partitions one by one, so the first reply may be under the old limit.
+        let woken_with = shop.jobs_of(waiting);
+        assert!((1..=jobs).contains(&woken_with), "{change}: {woken_with}");
+        shop.expect(waiting, "RESERVE @t%232 q 9 0 600000", &format!("END {}", jobs - woken_with));
     }
 }
 
