@@ -172,6 +172,8 @@ pub(crate) enum ErrorKind {
     BadNulls,
     /// [`Code::NotReserved`]: the timeout of its queue has taken the job from this worker.
     TimedOut,
+    /// [`Code::NoGroup`]: the topic has no such schedule.
+    NoSchedule,
     /// [`Code::BadRequest`] for a command of Redis, whose clients expect the word `ERR`.
     RedisErr,
     /// The same with the word `NOGROUP`.
@@ -197,6 +199,7 @@ impl ErrorKind {
             ErrorKind::SignInRequired => Code::Denied,
             ErrorKind::BadHeaderName => Code::BadName,
             ErrorKind::TimedOut => Code::NotReserved,
+            ErrorKind::NoSchedule => Code::NoGroup,
             ErrorKind::ResultDropped => Code::OverMemory,
             ErrorKind::NotReplicated => Code::NoCopies,
             ErrorKind::UnknownVerb

@@ -33,6 +33,7 @@ pub mod pair;
 mod partition;
 pub mod queue_settings;
 pub mod recovery;
+mod recurrence;
 mod scram;
 pub mod scripts;
 pub mod secret;

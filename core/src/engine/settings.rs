@@ -82,12 +82,20 @@ setting_table! {
     TombstoneMs: "tombstone-ms", "tombstone-age", Unit::Milliseconds, MS_MAX, 24 * 3_600_000;
     /// Compact a message when it is this old, also in a quiet topic. Its segment is closed for that.
     CompactMaxLagMs: "compact-max-lag-ms", "compact-max-lag", AGE, MS_MAX, 0;
+    /// Number of priorities. Each is a partition, and work queues deliver the jobs of the highest first. It can only
+    /// grow.
+    Priorities: "priorities", "priorities", COUNT, 16, 0;
     /// Only for the tests of this crate.
     #[cfg(test)]
     Test: "test-ms", "test-age", AGE, MS_MAX, 7;
 }
 
 impl Definition {
+    /// Whether the broker can set it for all topics.
+    pub fn has_broker_default(&self) -> bool {
+        self.setting != Setting::Priorities
+    }
+
     /// The values that a topic can have.
     pub fn range(&self) -> RangeInclusive<u64> {
         u64::from(self.setting == Setting::Partitions)..=self.max
@@ -147,7 +155,9 @@ pub(crate) fn effective(topic: &Settings, broker: &Settings, row: &Definition) -
     match (topic.get(row.setting), broker.get(row.setting)) {
         (Some(value), _) => (value, Origin::Topic),
         // A topic has the partitions that it was created with.
-        (None, Some(value)) if row.setting != Setting::Partitions => (value, Origin::Broker),
+        (None, Some(value)) if row.setting != Setting::Partitions && row.has_broker_default() => {
+            (value, Origin::Broker)
+        }
         (None, _) => (row.default, Origin::Default),
     }
 }

@@ -317,7 +317,7 @@ fn folder_of(dir: &Path, topic: &str) -> String {
     let exists = |folder: &str| dir.join(layout::topic(folder)).exists();
     let of_name = names::folder(&names::escape(topic)).into_owned();
     // A missing partition is printed by its folder too.
-    if (layout::is_topic_name(topic) || topic == layout::KAFKA_ACCESS) && (exists(topic) || !exists(&of_name)) {
+    if (layout::is_topic_name(topic) || layout::is_hidden(topic)) && (exists(topic) || !exists(&of_name)) {
         topic.to_owned()
     } else {
         of_name

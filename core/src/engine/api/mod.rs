@@ -41,6 +41,7 @@ pub(crate) use data::modern_groups::{
     AcknowledgeType, Acknowledgement, AcquireLimits, AcquiredJobs, HeartbeatResult, MemberAssignment, MemberDetails,
     MemberHeartbeat, QueueProgress, RecordChange, ResolvedTopics, SessionView, StoreWait, TopicAssignment,
 };
+pub(crate) use data::schedules::{ScheduleFilter, ScheduleView};
 pub use data::status::{
     ConsumerStatus, GroupStatus, Hello, PendingState, PendingStatus, QueueStatus, ScrubStatus, TopicStatus,
     WaitingState,
@@ -59,7 +60,7 @@ pub(crate) use queries::{PARTITION_METADATA_BYTES, ResultSize};
 pub(crate) use reply::Reply;
 pub(crate) use request::{
     AsConsumer, BrokerCommand, Command, ConfigCommand, FanOut, GroupCommand, JobsCommand, KafkaGroupCommand,
-    KafkaTopicCommand, LogCommand, PartRole, PartitionCommand, QueueCommand, Request, SessionCommand, ShareCommand,
-    TopicCommand, Transaction, TransactionCommand, TransactionPart, command,
+    KafkaTopicCommand, LogCommand, PartRole, PartitionCommand, QueueCommand, Request, ScheduleCommand, SessionCommand,
+    ShareCommand, TopicCommand, Transaction, TransactionCommand, TransactionPart, command,
 };
 pub(crate) use watch::{Watch, WatchList, Watcher};

@@ -8,7 +8,7 @@ use crate::engine::api::{
     AppendResult, Cluster, ConsumerReport, DoneJob, FoundOffset, GroupCommits, GroupReport, GroupStatus, GroupView,
     HeartbeatResult, Hello, JobInQueue, JobStep, Level, LogContents, LogDescription, Messages, PartitionList,
     PartitionName, PendingJob, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope,
-    ScrubStatus, SearchResult, SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus,
+    ScheduleView, ScrubStatus, SearchResult, SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus,
     TransactionPage, TransactionView, WaitingState,
 };
 use crate::engine::effect::FileRange;
@@ -243,8 +243,13 @@ pub(crate) enum Reply {
     },
     QueueScope(Box<QueueScope>),
     DeliversAlone(bool),
+    Outranks(Option<bool>),
     JobInQueues(Vec<JobInQueue>),
     Offsets(core::ops::Range<u64>),
+
+    // ---- schedules ----
+    /// `SCHEDULE …` lines.
+    Schedules(Vec<ScheduleView>),
 
     // ---- Kafka's groups ----
     KafkaGroups(Vec<GroupView>),

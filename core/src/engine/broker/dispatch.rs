@@ -99,7 +99,10 @@ impl Broker {
             Notice::Altered(folder) => catalogue.settings_changed(cx, partitions, &folder),
             Notice::SettingsStored(partition, result) => catalogue.settings_stored(cx, partitions, partition, result),
             Notice::SettingsCopied { partition, is_stored } => catalogue.settings_copied(partition, is_stored),
-            Notice::TopicDeleted(topic, groups) => self.coordinator.topic_deleted(cx, &topic, &groups),
+            Notice::TopicDeleted(topic, groups) => {
+                self.coordinator.topic_deleted(cx, &topic, &groups);
+                self.scheduling().topic_deleted(&topic);
+            }
             Notice::Sealed => self.lifecycle.sealed(),
 
             Notice::AwaitCopies => replication.iter_mut().for_each(|replication| replication.hurry()),
@@ -209,6 +212,8 @@ impl Broker {
                 Some(BrokerTaskResult::Start(result)) => self.started(*result),
                 Some(BrokerTaskResult::Pause(listing)) => drop(self.list(*listing)),
                 Some(BrokerTaskResult::Provisioned(loaded)) => self.provisioning().loaded(*loaded),
+                Some(BrokerTaskResult::Schedules(loaded)) => self.scheduling().loaded(*loaded),
+                Some(BrokerTaskResult::ScheduleTurn) => self.scheduling().take_turn(),
                 None => {}
             },
         }
@@ -231,6 +236,7 @@ impl Broker {
                 dead_letters.timer_fired();
                 dead_letters.advance(cx, catalogue, partitions);
             }
+            Timer::Schedules => self.scheduling().timer_fired(),
             Timer::Age => catalogue.age_timer(cx, partitions),
 
             Timer::Session(id) => {

@@ -91,6 +91,7 @@ impl Broker {
                 Ok(Outcome::Done(Reply::ProducerId(random as u64)))
             }
             BrokerCommand::EnableFeatures { features } => maintenance.enable_features(cx, *features),
+            BrokerCommand::ListSchedules { filter } => self.scheduling().list(op, filter),
             BrokerCommand::ListKafkaGroups => coordinator.list(cx, partitions, op),
             BrokerCommand::ListTransactions { only_open, with_blockers, after } => coordinator
                 .list_transactions(cx, partitions, op, *only_open, *with_blockers, after.as_deref())
@@ -147,6 +148,7 @@ impl Broker {
                 .chain(self.maintenance.omitted_copies())
                 .collect(),
             pair: self.pair_status(),
+            schedules: self.schedules.metrics(&self.cx),
         };
         ListingContent::Metrics(
             MetricCollector::new(&broker),

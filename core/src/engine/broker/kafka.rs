@@ -228,6 +228,5 @@ pub(super) fn topic_names(partitions: &Partitions) -> impl Iterator<Item = &str>
     let own = served.chain(damaged.filter(|name| partitions.topics().topic_of(name) == *name));
     let has_alias = partitions.is_offsets_alias(layout::CONSUMER_OFFSETS);
     let alias = partitions.named(layout::KAFKA_COMMITS).filter(|_| has_alias).map(|_| layout::CONSUMER_OFFSETS);
-    own.filter(move |name| *name != layout::KAFKA_ACCESS && (!has_alias || *name != layout::CONSUMER_OFFSETS))
-        .chain(alias)
+    own.filter(move |name| !layout::is_hidden(name) && (!has_alias || *name != layout::CONSUMER_OFFSETS)).chain(alias)
 }

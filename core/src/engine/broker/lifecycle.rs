@@ -2,6 +2,7 @@
 
 use super::metrics::StartResult;
 use super::provisioning::{self, LoadResult};
+use super::schedules::{self, LoadedSchedules};
 use super::{Broker, BrokerTaskResult, paired};
 use crate::engine::config::{Config, Reload};
 use crate::engine::context::notice::Notice;
@@ -45,8 +46,16 @@ const TAKEOVER_WAIT_MS: u64 = 15_000;
 const BEQUEST_MS_MAX: u64 = 200;
 
 /// The result of recovery.
-pub(super) type RecoveryResult =
-    Result<(RecoveredDirectory, Option<Rc<HistoryRecorder>>, DirectoryOrigin, LoadResult, Option<Agreement>), Halt>;
+pub(super) type RecoveryResult = Result<Recovered, Halt>;
+
+pub(super) struct Recovered {
+    started: RecoveredDirectory,
+    recorder: Option<Rc<HistoryRecorder>>,
+    origin: DirectoryOrigin,
+    provisioned: LoadResult,
+    schedules: Option<LoadedSchedules>,
+    agreement: Option<Agreement>,
+}
 
 /// A new configuration. See [`Event::Reconfigure`](crate::engine::event::Event::Reconfigure).
 pub(super) struct NewConfig {
@@ -134,11 +143,12 @@ impl Broker {
                 origin.next_repair = next_repair(&io).await;
             }
             let provisioned = provisioning::load_at_start(&io, &started).await;
+            let schedules = schedules::load_at_start(&io, &started).await;
             if let Some(agreement) = &agreement {
                 let stored = store_at_start(&io, agreement).await;
                 stored.map_err(|error| halt(error, "writing the settings of the pair"))?;
             }
-            Ok((started, recorder, origin, provisioned, agreement))
+            Ok(Recovered { started, recorder, origin, provisioned, schedules, agreement })
         };
         self.tasks.spawn(cx, None, |io| async move { BrokerTaskResult::Start(Box::new(recover(io).await)) });
     }
@@ -162,7 +172,7 @@ impl Broker {
 
     pub(super) fn started(&mut self, recovery: RecoveryResult) {
         let Broker { cx, lifecycle, partitions, maintenance, replication, .. } = self;
-        let (started, recorder, origin, provisioned, agreement) = match recovery {
+        let Recovered { started, recorder, origin, provisioned, schedules, agreement } = match recovery {
             Ok(recovered) => recovered,
             Err(halt) => return cx.halt_with(halt),
         };
@@ -220,6 +230,7 @@ impl Broker {
         }
         maintenance.watch_omitted_copies(cx, started.omitted_copies);
         self.provisioning().loaded(provisioned);
+        self.scheduling().loaded(schedules);
         self.paired().prepare_heartbeat();
         if let Some(replication) = &mut self.replication {
             let reserve_bytes = self.maintenance.reserve_bytes(&self.cx);

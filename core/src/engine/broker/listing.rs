@@ -87,7 +87,7 @@ impl Listing {
     }
 
     fn add(&mut self, cx: &mut Context, partitions: &Partitions, names: &[String]) {
-        let names = Vec::from_iter(names.iter().filter(|name| *name != layout::KAFKA_ACCESS));
+        let names = Vec::from_iter(names.iter().filter(|name| !layout::is_hidden(name)));
         let served = names.iter().filter_map(|name| partitions.named(name));
         let part = match &mut self.content {
             ListingContent::Topics(count) => {

@@ -3,6 +3,7 @@
 //! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from
 //! the same rows ([`SCOPES`]).
 
+use super::schedules::{DelayedSchedule, ScheduleMetrics};
 use crate::engine::api::{GroupStatus, JobCounts, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
@@ -17,7 +18,7 @@ use crate::engine::pair::{Difference, PairStatus};
 use crate::engine::partition::Partition;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::mem;
@@ -55,6 +56,7 @@ pub(super) struct OfBroker<'a> {
     pub(super) start: StartResult,
     pub(super) copies: Vec<(String, CopyStatus)>,
     pub(super) pair: Option<PairStatus>,
+    pub(super) schedules: Option<ScheduleMetrics>,
 }
 
 /// A kind of thing that is measured.
@@ -83,6 +85,9 @@ pub const SCOPES: &[Scope] = &[
     PAIR_SCOPE,
     PROMISE_SCOPE,
     DIFFERENCE_SCOPE,
+    SCHEDULES_SCOPE,
+    SCHEDULE_SCOPE,
+    PRIORITY_SCOPE,
 ];
 
 const BROKER_SCOPE: Scope = Scope { name: "broker", labels: &[], metrics: || metrics_of(&broker_rows()) };
@@ -103,6 +108,12 @@ const PROMISE_SCOPE: Scope =
     Scope { name: "pair_promise", labels: &["state", "description"], metrics: || metrics_of(&PROMISE) };
 const DIFFERENCE_SCOPE: Scope =
     Scope { name: "pair_difference", labels: &["setting", "description"], metrics: || metrics_of(&DIFFERENCE) };
+
+const SCHEDULES_SCOPE: Scope = Scope { name: "schedules", labels: &[], metrics: || metrics_of(&SCHEDULES) };
+const SCHEDULE_SCOPE: Scope =
+    Scope { name: "schedule", labels: &["topic", "schedule"], metrics: || metrics_of(&SCHEDULE) };
+const PRIORITY_SCOPE: Scope =
+    Scope { name: "priority", labels: &["topic", "queue", "priority"], metrics: || metrics_of(&PRIORITY) };
 
 /// A metric, and how its value is found.
 type MetricRow<T> = (Metric, fn(&T) -> Value);
@@ -281,6 +292,28 @@ static PROMISE: [MetricRow<PairPromise>; 1] =
 
 static DIFFERENCE: [MetricRow<Difference>; 1] =
     [row("accepted", Gauge, "1 if this difference is accepted, else 0", |of| number(of.is_accepted))];
+
+static SCHEDULES: [MetricRow<ScheduleMetrics>; 6] = [
+    row("defined", Gauge, "Schedules that there are", |of| number(of.count)),
+    row("paused", Gauge, "Schedules that are paused", |of| number(of.paused)),
+    row("late", Gauge, "Schedules with a run that is due and can't be published", |of| number(of.late)),
+    row("damaged", Gauge, "1 if the schedules can't be read, so that none runs, else 0", |of| number(of.is_unreadable)),
+    row("runs_total", Counter, "Runs that were published since the start", |of| number(of.published)),
+    row("skipped_runs_total", Counter, "Runs that were left out since the start", |of| number(of.skipped)),
+];
+
+static SCHEDULE: [MetricRow<DelayedSchedule>; 2] = [
+    row(
+        "late_seconds",
+        Gauge,
+        "How long its run has waited. Only 100 schedules that are late or skip are listed",
+        |of| Value::Number(Decimal::ms(of.late_ms)),
+    ),
+    row("skipped_runs", Gauge, "Runs that were left out since its latest job", |of| number(of.skipped)),
+];
+
+static PRIORITY: [MetricRow<u64>; 1] =
+    [row("ready_messages", Gauge, "Jobs of this priority that can be reserved now", |ready| number(*ready))];
 
 /// The metrics of a pair, for a gateway that has no broker to ask.
 pub fn of_pair(status: &PairStatus) -> Vec<Measured> {
@@ -488,6 +521,17 @@ impl MetricCollector {
         if let Some(pair) = &broker.pair {
             add_pair(&mut list, pair);
         }
+        if let Some(schedules) = &broker.schedules {
+            list.add(&SCHEDULES_SCOPE, &[], &SCHEDULES, schedules);
+            for delayed in &schedules.delayed {
+                list.add(
+                    &SCHEDULE_SCOPE,
+                    &[&unescape(&delayed.key.topic), &unescape(&delayed.key.name)],
+                    &SCHEDULE,
+                    delayed,
+                );
+            }
+        }
         list
     }
 
@@ -513,6 +557,10 @@ impl MetricCollector {
         }
         for QueueReport { status, dead_letters, longest_ms, slow, details } in queues {
             let holds_retention = log.is_retention_held_at(status.confirmed);
+            if let Some(priority) = partition.priority() {
+                let labels = [&*unescape(partition.topic_name()), &unescape(&status.group), &priority.to_string()];
+                self.add(&PRIORITY_SCOPE, &labels, &PRIORITY, &status.ready);
+            }
             let held_back = partition.log().held_back(Offset(status.next));
             let queue = OfQueue { status, dead_letters, longest_ms, slow, details, holds_retention, held_back };
             self.add(&QUEUE_SCOPE, &[name, &unescape(&queue.status.group)], &QUEUE, &queue);

@@ -24,6 +24,8 @@ mod partitioned;
 mod provisioning;
 mod reprieves;
 mod routing;
+mod schedules;
+mod state_log;
 mod waits;
 
 use crate::engine::addresses::Reached;
@@ -57,6 +59,7 @@ use lifecycle::{Lifecycle, NewConfig, RecoveryResult};
 use listing::Listing;
 use paired::PairOwners;
 use provisioning::Provisioning;
+use schedules::{LoadedSchedules, Schedules, Scheduling};
 use waits::Waits;
 
 /// The broker.
@@ -91,6 +94,7 @@ pub struct Broker {
     waits: Waits,
     published: PublishedBytes,
     dead_letters: DeadLetters,
+    schedules: Schedules,
     tasks: Tasks<BrokerTaskResult>,
 }
 
@@ -101,6 +105,10 @@ enum BrokerTaskResult {
     Pause(Box<Listing>),
     /// Another attempt to read the provisioned users.
     Provisioned(Box<provisioning::LoadResult>),
+    /// Another attempt to read the schedules.
+    Schedules(Box<Option<LoadedSchedules>>),
+    /// The schedules have let others have their turns.
+    ScheduleTurn,
 }
 
 impl Broker {
@@ -114,6 +122,7 @@ impl Broker {
         let partitions = Partitions::new(&cx);
         Ok(Broker {
             coordinator: Coordinator::new(&cx),
+            schedules: Schedules::new(&cx),
             cx,
             sessions: Sessions::new(),
             commit_log: CommitLog::new(partitions.storage().clone()),
@@ -378,6 +387,11 @@ impl Broker {
     fn provisioning(&mut self) -> Provisioning<'_> {
         let Broker { cx, partitions, catalogue, maintenance, coordinator, sessions, pair, tasks, .. } = self;
         Provisioning { cx, partitions, catalogue, maintenance, coordinator, sessions, pair, tasks }
+    }
+
+    fn scheduling(&mut self) -> Scheduling<'_> {
+        let Broker { cx, schedules, partitions, commit_log, catalogue, maintenance, tasks, .. } = self;
+        Scheduling { cx, schedules, partitions, commit_log, catalogue, maintenance, tasks }
     }
 
     /// Whether a client or a task waits for its turn.

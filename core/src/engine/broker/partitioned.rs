@@ -1,8 +1,8 @@
 //! Finds the partitions for the requests of a client that has sent `ENABLE partitions`.
 
 use crate::engine::api::{
-    BrokerCommand, FanOut, GroupCommand, LogCommand, PartitionLabel, PartitionList, PartitionName, QueueCommand, Reply,
-    Request, SeekTo, TopicCommand, TopicRef, Transaction, command, name_of,
+    BrokerCommand, FanOut, GroupCommand, LogCommand, PartitionLabel, PartitionList, PartitionName, Publish,
+    QueueCommand, Reply, Request, SeekTo, TopicCommand, TopicRef, Transaction, command, name_of,
 };
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -146,7 +146,8 @@ pub(super) fn resolve_parts(
     transaction: &Transaction,
 ) -> Result<Option<Transaction>, RequestError> {
     let is_plain = |part: &Request| !matches!(part, Request::At { .. }) && index_of(partitions, part).is_none();
-    if transaction.parts.iter().all(is_plain) {
+    let has_priority = transaction.parts.iter().any(|part| matches!(part, Request::Prioritized { .. }));
+    if !has_priority && (!op.knows_partitions || transaction.parts.iter().all(is_plain)) {
         return Ok(None);
     }
     let mut parts = Vec::with_capacity(transaction.parts.len());
@@ -154,7 +155,7 @@ pub(super) fn resolve_parts(
         parts.push(resolve_part(partitions, part).map_err(|error| transaction.refusal(number, error))?);
     }
     let indexes: Vec<Option<u32>> = parts.iter().map(|part| index_of(partitions, part)).collect();
-    if indexes.iter().any(Option::is_some) {
+    if op.knows_partitions && indexes.iter().any(Option::is_some) {
         let label = PartitionLabel::Parts(indexes.into_iter().map(Option::unwrap_or_default).collect());
         cx.outbox.push(op.id, Output::Label(label));
     }
@@ -165,12 +166,24 @@ fn resolve_part(partitions: &mut Partitions, part: &Request) -> Result<Request, 
     if let Request::At { indexes, request } = part {
         return at_positions(partitions, indexes, request);
     }
-    if let Request::Publish(publish) = part
-        && let Some(count) = partitions.count_if_several(name_of(&publish.topic))
-    {
-        return Ok(part.in_log(&partitions.choose(name_of(&publish.topic), count, publish)?));
+    match part.as_publish() {
+        Some((publish, priority)) => in_its_partition(partitions, publish, priority).map(Request::Publish),
+        None => Ok(part.clone()),
     }
-    Ok(part.clone())
+}
+
+/// The publish with the name of the log that takes it.
+pub(super) fn in_its_partition(
+    partitions: &mut Partitions,
+    publish: &Publish,
+    priority: u32,
+) -> Result<Publish, RequestError> {
+    let (name, mut resolved) = (name_of(&publish.topic), publish.clone());
+    partitions.check_priority(name, priority)?;
+    if let Some(count) = partitions.count_if_several(name) {
+        resolved.topic = Some(partitions.choose(name, count, priority, publish)?.into());
+    }
+    Ok(resolved)
 }
 
 fn index_of(partitions: &Partitions, request: &Request) -> Option<u32> {

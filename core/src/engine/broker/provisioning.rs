@@ -13,13 +13,14 @@
 
 use super::catalogue::Catalogue;
 use super::kafka::not_published;
+use super::state_log::{self, RETRY_NS};
 use super::{BrokerTaskResult, paired};
 use crate::engine::access::Right;
 use crate::engine::acl::record::AccessRecord;
 use crate::engine::acl::{
     AccessChange, AccessReplay, AclOperation, ENTRIES_MAX, RegistryState, Resource, UserRegistry,
 };
-use crate::engine::api::{Content, Item, Level, Publish, Reply};
+use crate::engine::api::{Content, Level, Publish, Reply};
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
@@ -33,7 +34,6 @@ use crate::engine::format::layout::KAFKA_ACCESS;
 use crate::engine::format::message::Batch;
 use crate::engine::format::{group_commit, names};
 use crate::engine::io::Io;
-use crate::engine::log::read::{self, ReadRequest};
 use crate::engine::log::{LogHandle, defaults};
 use crate::engine::maintenance::Maintenance;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Principal, WakeCondition};
@@ -44,10 +44,6 @@ use crate::engine::session::{Sessions, audit_provisioning};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
-
-const READ_BYTES: u64 = 256 << 10;
-/// A read error may pass, and a copy may heal damage.
-const RETRY_NS: u64 = 1_000_000_000;
 
 const UNREADABLE: &str = "the ACLs and SCRAM credentials of Kafka's tools are damaged, so none holds; unless a copy \
                           heals them, stop the broker and run plimsoll repair";
@@ -71,24 +67,9 @@ pub(super) async fn load_at_start(io: &Io, started: &RecoveredDirectory) -> Load
 }
 
 async fn load(io: &Io, log: &LogHandle) -> LoadResult {
-    let (mut replay, next, limit) = (AccessReplay::default(), log.start().0, log.durable().0);
-    let mut wanted = ReadRequest { next, limit, messages_max: u64::MAX, bytes_max: io.scaled(READ_BYTES), hint: None };
-    while wanted.next < limit {
-        let delivered = read::deliver(io.clone(), log.clone(), wanted.clone()).await;
-        if delivered.damage.is_some() {
-            return Err(RegistryState::Unreadable);
-        }
-        io.spend(delivered.count * meter::TOPIC);
-        delivered.messages.for_each(|item| {
-            if let Item::Message { offset, message, .. } = item {
-                replay.take_message(offset, &message);
-            }
-        });
-        for run in delivered.lost {
-            replay.take_lost_run(run.end);
-        }
-        (wanted.next, wanted.hint) = (delivered.next, delivered.hint);
-    }
+    let mut replay = AccessReplay::default();
+    let lost_end = state_log::replay(io, log, |offset, message| replay.take_message(offset, message)).await;
+    replay.take_lost_run(lost_end.ok_or(RegistryState::Unreadable)?);
     replay.finish().ok_or(RegistryState::Incomplete)
 }
 

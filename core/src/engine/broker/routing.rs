@@ -7,8 +7,8 @@ use super::waits::ParkedOperation;
 use super::{Broker, capacity};
 use crate::engine::api::{
     BrokerCommand, GroupCommand, KafkaTopicCommand, Level, LogCommand, OperationId, PartitionCommand, PartitionLabel,
-    Publish, QueueCommand, Reply, Request, ShareCommand, TopicCommand, TopicPartition, TopicRef, Transaction, command,
-    name_of,
+    Publish, QueueCommand, Reply, Request, ScheduleCommand, ShareCommand, TopicCommand, TopicPartition, TopicRef,
+    Transaction, command, name_of,
 };
 use crate::engine::commit_log::NotBegun;
 use crate::engine::context::Context;
@@ -16,6 +16,7 @@ use crate::engine::context::limits::Limit;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::schedule::ScheduleKey;
 use crate::engine::format::{layout, names};
 use crate::engine::log::admit::{frame_bytes, only_for_commits};
 use crate::engine::operation::{
@@ -23,7 +24,7 @@ use crate::engine::operation::{
 };
 use crate::engine::partition::{Publisher, no_topic, several};
 use crate::engine::session::audit_request;
-use crate::engine::settings::{Setting, Settings};
+use crate::engine::settings::{Change, Setting, Settings};
 use crate::engine::topic::Topic;
 use alloc::boxed::Box;
 use alloc::format;
@@ -99,6 +100,10 @@ impl Broker {
         let Broker { cx, sessions, partitions, catalogue, coordinator, .. } = self;
         match request {
             Request::Publish(_) | Request::As { .. } => unreachable!("`run` has a shorter way for it"),
+            Request::Prioritized { priority, publish } => {
+                let publish = partitioned::in_its_partition(partitions, publish, *priority)?;
+                self.publish(op, &publish)
+            }
             Request::Transaction(transaction) => self.transact(op, transaction),
             Request::Session { command } => sessions.execute(cx, op, command),
             Request::Broker { command } => self.run_global(op, command),
@@ -111,6 +116,16 @@ impl Broker {
                 let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
                 let (id, result) = (partition.id(), partition.run_for_jobs(cx, op, command));
                 result.or_else(|why| not_published(cx, partitions, id, why))
+            }
+            Request::Schedule { topic, name, command } => {
+                let key = ScheduleKey { topic: name_of(topic).into(), name: name.as_str().into() };
+                if matches!(command, ScheduleCommand::SetSchedule { definition } if definition.priority == 0)
+                    && partitions.topic(&key.topic).is_err_and(|error| error.is(Code::NoTopic))
+                    && let Some(creation) = self.auto_create(op, &key.topic, Settings::NONE)
+                {
+                    return creation;
+                }
+                self.scheduling().execute(op, &key, command)
             }
             Request::KafkaTopic { topic, command } => {
                 if matches!(command, KafkaTopicCommand::EnsureTopic)
@@ -212,14 +227,20 @@ impl Broker {
         let Broker { cx, partitions, catalogue, .. } = self;
         let name = name_of(topic);
         match command {
-            TopicCommand::Create { settings } => catalogue.create(cx, partitions, op, name, **settings),
+            TopicCommand::Create { settings } => {
+                let settings = partitions.align_priorities(name, Change::to(**settings))?.apply(Settings::NONE);
+                catalogue.create(cx, partitions, op, name, settings)
+            }
             TopicCommand::Alter { .. } | TopicCommand::DeleteTopic { .. } if name == layout::KAFKA_COMMITS => {
                 Err(only_for_commits())
             }
-            TopicCommand::Alter { change } => match catalogue.alter(cx, partitions, op, name, change)? {
-                Some(wait) => Ok(wait),
-                None => Ok(partitions.named_mut(name).expect("it was checked").alter(cx, op, change)),
-            },
+            TopicCommand::Alter { change } => {
+                let change = &partitions.align_priorities(name, **change)?;
+                match catalogue.alter(cx, partitions, op, name, change)? {
+                    Some(wait) => Ok(wait),
+                    None => Ok(partitions.named_mut(name).expect("it was checked").alter(cx, op, change)),
+                }
+            }
             TopicCommand::DeleteTopic { covers_dead_letters } => {
                 let knows_partitions = op.knows_partitions || *covers_dead_letters;
                 catalogue.delete(cx, partitions, &Operation { knows_partitions, ..op.clone() }, name)
@@ -283,7 +304,7 @@ impl Broker {
                 if op.is_for_streams {
                     return Err(several(name, count));
                 }
-                let chosen = partitions.choose(name, count, publish)?;
+                let chosen = partitions.choose(name, count, 0, publish)?;
                 partitions.find(&chosen)?
             } else {
                 let settings = initial_settings(cx, op);
@@ -393,8 +414,7 @@ impl Broker {
             return creation;
         }
         let Broker { cx, partitions, commit_log, .. } = self;
-        let resolved =
-            if op.knows_partitions { partitioned::resolve_parts(cx, partitions, op, transaction)? } else { None };
+        let resolved = partitioned::resolve_parts(cx, partitions, op, transaction)?;
         let transaction = resolved.as_ref().unwrap_or(transaction);
         commit_log.transact(cx, partitions, op, transaction).or_else(|not_begun| match not_begun {
             NotBegun::Refused(error) => Err(error),

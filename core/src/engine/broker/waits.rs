@@ -37,7 +37,9 @@ impl ParkedOperation {
     pub(super) fn has_own_deadline(&self) -> bool {
         match self.causes[..] {
             [WakeCondition::Replicated(_)] => true,
-            [WakeCondition::Copies] => matches!(*self.request, Request::Publish(_) | Request::Transaction(_)),
+            [WakeCondition::Copies] => {
+                matches!(*self.request, Request::Publish(_) | Request::Prioritized { .. } | Request::Transaction(_))
+            }
             _ => false,
         }
     }

@@ -11,6 +11,7 @@
 //! | `checkpoint.rs` | brings the records into the topics' files, and frees them |
 //! | `transaction.rs` | checks all parts of a transaction, and stores them as one record |
 //! | `markers.rs` | the same for the end of one of Kafka's transactions |
+//! | `runs.rs` | the same for the run of a schedule |
 //! | `log/share.rs`, `recovery/redo.rs` | the side of a log, and that of a start |
 //!
 //! If the commit log is full, or the disk is, every log and group forces its own file. That is slower, and needs no space
@@ -21,6 +22,7 @@
 mod checkpoint;
 mod create;
 mod markers;
+mod runs;
 mod transaction;
 
 use crate::engine::api::Level;

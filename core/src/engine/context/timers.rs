@@ -25,6 +25,8 @@ pub(crate) enum Timer {
     Queue(LogKey),
     /// Try again to publish dead letters.
     DeadLetters,
+    /// Publish the runs of schedules that are due, and look at the wall clock.
+    Schedules,
     /// Free the groups that named consumers don't use any more.
     Holds(PartitionId),
     /// Have an event, after which the copies are told that the reply to a change waits for them.

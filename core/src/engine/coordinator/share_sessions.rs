@@ -288,6 +288,13 @@ impl ShareSession {
         SessionView { lease_ms: lease_ms.unwrap_or_else(|| GroupConfig::LOCK.number(call.record)), failures }
     }
 
+    /// The partition that is as far from the last one of its topic as this one is from the first.
+    fn mirrored(&self, listed: TopicIdPartition) -> TopicIdPartition {
+        let [first, last] = [0, u32::MAX].map(|index| TopicIdPartition { index, ..listed });
+        let before = self.partitions.range(first..listed).count();
+        *self.partitions.range(first..=last).nth_back(before).expect("it has so many")
+    }
+
     /// Asks the queues and waits for them in one step, so it misses no job, and takes turns with other consumers.
     fn acquire(
         &mut self,
@@ -306,8 +313,22 @@ impl ShareSession {
         // The reply still has the jobs of the excluded partitions if they were claimed or have expired meanwhile (P15).
         let in_reply = if excluded.is_empty() { WorkerLoad::Nothing } else { self.acquired };
         let holding = self.queues.iter().filter_map(in_queue).fold(in_reply, WorkerLoad::max);
-        let in_turn = self.partitions.range(self.next_partition..).chain(self.partitions.range(..self.next_partition));
-        for &partition in in_turn.filter(|partition| !excluded.contains(partition)) {
+        // All priorities of a topic have one turn.
+        if self.next_partition.index > 0 && call.has_priorities(partitions, self.next_partition.topic_id) {
+            self.next_partition.index = u32::MAX;
+        }
+        let (mut topic_id, mut by_priority, mut is_outranked) = (None, false, false);
+        for &listed in self.partitions.range(self.next_partition..).chain(self.partitions.range(..self.next_partition))
+        {
+            if topic_id.replace(listed.topic_id) != Some(listed.topic_id) {
+                (by_priority, is_outranked) = (call.has_priorities(partitions, listed.topic_id), false);
+            }
+            let partition = if by_priority { self.mirrored(listed) } else { listed };
+            // A priority that is in the reply already may have more jobs (P28).
+            if is_outranked || excluded.contains(&partition) {
+                is_outranked = by_priority;
+                continue;
+            }
             let Ok(found) = call.find(cx, partitions, partition) else { continue };
             let is_lone = found.is_lone_job_due(cx, &queue);
             if let Some(pause) = holding.pause(cx, call.op, is_lone, limits.wait_ms) {
@@ -315,7 +336,10 @@ impl ShareSession {
             }
             match found.acquire(cx, call.op, &queue, partition, limits) {
                 None | Some((_, Outcome::Done(_))) => {}
-                Some((_, Outcome::Wait(wait))) => causes.extend(wait.causes),
+                Some((_, Outcome::Wait(wait))) => {
+                    is_outranked = by_priority && wait.deadline.is_none();
+                    causes.extend(wait.causes);
+                }
                 Some((journal, delivery)) => {
                     self.next_partition = TopicIdPartition { index: partition.index + 1, ..partition };
                     self.acquired = if is_lone { WorkerLoad::LoneJob } else { WorkerLoad::Jobs };
@@ -323,6 +347,10 @@ impl ShareSession {
                     self.recount();
                     return delivery;
                 }
+            }
+            if by_priority && let Some(search) = found.search_for_jobs(&queue) {
+                is_outranked = true;
+                causes.extend((!causes.contains(&search)).then_some(search));
             }
         }
         if call.op.deadline.is_some_and(|deadline| deadline <= cx.now()) {
@@ -337,6 +365,10 @@ impl ShareSession {
 impl SessionCall<'_> {
     fn queue(&self) -> String {
         queue_of(self.group)
+    }
+
+    fn has_priorities(&self, partitions: &Partitions, topic_id: u128) -> bool {
+        self.record.queues.get(&topic_id).is_some_and(|queue| partitions.priorities_of(&queue.topic) > 0)
     }
 
     /// The error `None`: the group uses no topic with that id.

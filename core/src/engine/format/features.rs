@@ -2,8 +2,8 @@
 //! tail, so `plimsoll.toml` and `copies.toml` list its feature first (`maintenance/features.rs`).
 //!
 //! A directory gets a feature with its first such frame, and keeps it. To add one, give it a constant, a row in
-//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets`, `promoted-jobs` and `kafka-access` have no
-//! frames of their own, and are listed in the same way.
+//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets`, `promoted-jobs`, `kafka-access` and `schedules`
+//! have no frames of their own, and are listed in the same way.
 
 use super::frame::{Frame, Kind};
 
@@ -11,7 +11,7 @@ use super::frame::{Frame, Kind};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u16);
 
-const NAMES: [(FrameFeatures, &str); 7] = [
+const NAMES: [(FrameFeatures, &str); 8] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
@@ -19,6 +19,7 @@ const NAMES: [(FrameFeatures, &str); 7] = [
     (FrameFeatures::PROMOTED_JOBS, "promoted-jobs"),
     (FrameFeatures::KAFKA_ACCESS, "kafka-access"),
     (FrameFeatures::ID_TEXTS, "id-texts"),
+    (FrameFeatures::SCHEDULES, "schedules"),
 ];
 
 impl FrameFeatures {
@@ -37,6 +38,8 @@ impl FrameFeatures {
     pub(crate) const KAFKA_ACCESS: FrameFeatures = FrameFeatures(32);
     /// Messages that keep the text of their id.
     pub(crate) const ID_TEXTS: FrameFeatures = FrameFeatures(64);
+    /// The log of schedules. Their runs keep the text of their id, so this includes that feature.
+    pub(crate) const SCHEDULES: FrameFeatures = FrameFeatures(128 | FrameFeatures::ID_TEXTS.0);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {

@@ -51,6 +51,8 @@ pub const COMMIT_LOG: &str = ".commit";
 pub const KAFKA_COMMITS: &str = "__kafka_commits";
 /// The log with the ACLs and SCRAM credentials that Kafka's tools have made. No topic can have this name.
 pub const KAFKA_ACCESS: &str = ".access";
+/// The log with the schedules. No topic can have this name.
+pub const SCHEDULES: &str = ".schedules";
 /// The name under which Kafka's clients read those offsets in Kafka's format. It has no folder.
 pub(crate) const CONSUMER_OFFSETS: &str = "__consumer_offsets";
 /// The directory with a file for each copy that does not count until the operator accepts it.
@@ -413,14 +415,19 @@ pub fn is_topic_name(name: &str) -> bool {
     is_folder(name)
 }
 
-/// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, the commit log, or that of ACLs.
+/// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, the commit log, or a hidden one.
 pub fn is_log_name(name: &str) -> bool {
-    name == COMMIT_LOG || name == KAFKA_ACCESS || is_topic_name(name)
+    name == COMMIT_LOG || is_hidden(name) || is_topic_name(name)
 }
 
 /// Whether this is one of the compacted logs in which the broker keeps its own state. Clients store nothing there.
 pub fn has_brokers_state(name: &str) -> bool {
-    name == KAFKA_COMMITS || name == KAFKA_ACCESS
+    name == KAFKA_COMMITS || is_hidden(name)
+}
+
+/// Whether it is one of those that no client can name or list.
+pub fn is_hidden(name: &str) -> bool {
+    name == KAFKA_ACCESS || name == SCHEDULES
 }
 
 /// Whether this can be the [`folder`] of a group.

@@ -75,3 +75,4 @@ pub fn restored_format(file: &[u8]) -> Option<alloc::string::String> {
     let features = features::FrameFeatures::listed_in(file);
     Some(topic_file::add_features(topic_file::render_format_with_history(), features))
 }
+pub(crate) mod schedule;

@@ -108,6 +108,15 @@ impl LogHandle {
         admission.or_else(|| log.make_room(padded))
     }
 
+    /// The same for one frame of a schedule's run. It passes the limits of the queue, which clients could keep full for
+    /// ever. Those of the commit log bound it.
+    pub(crate) fn make_room_for_run(&self, size: u64) -> Option<Admission> {
+        let log = &mut *self.borrow_mut();
+        let padded = size + log.padding_bytes_max();
+        log.emit_before(1);
+        log.keep_own_capacity(size).or_else(|| log.make_room(padded))
+    }
+
     /// Appends an operation to a journal.
     pub(crate) fn append(&self, operation: &[u8]) -> JournalAppend {
         let log = &mut *self.borrow_mut();

@@ -54,7 +54,7 @@ impl Rules {
     pub(crate) fn of_named(name: &str, policy: &Policy, config: &Config) -> Rules {
         match name {
             layout::COMMIT_LOG => Rules::of_commit_log(config),
-            layout::KAFKA_COMMITS | layout::KAFKA_ACCESS => {
+            layout::KAFKA_COMMITS | layout::KAFKA_ACCESS | layout::SCHEDULES => {
                 // Commits may exceed the total capacity as a journal may, and only closed segments are compacted.
                 let segment_bytes = config.segment_bytes.min(config.journal_bytes);
                 Rules { segment_bytes, message_bytes_max: 0, ..Rules::of_topic(policy, config) }

@@ -38,7 +38,7 @@ pub(super) fn values_of(config: &Config) -> SettingValues {
     for row in ROWS.iter().filter(|row| row.name != "memory") {
         values.insert(row.name.into(), (row.get)(config).to_string());
     }
-    for row in SETTINGS {
+    for row in SETTINGS.iter().filter(|row| row.has_broker_default()) {
         values.insert(name_of(row).into(), config.topic_defaults.get_or_default(row.setting).to_string());
     }
     values.insert(USERS.into(), config.users.as_ref().map_or(NONE.into(), of_users));

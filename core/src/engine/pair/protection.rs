@@ -29,7 +29,7 @@ fn of_topic(setting: Setting) -> Option<SaferDirection> {
         DedupSequences | DedupTexts | CompactLagMs | TombstoneMs | Visible => Some(SaferDirection::Larger),
         RetainConsumed | OnFull | PackBelow => Some(SaferDirection::Smaller),
         Compact => Some(SaferDirection::Compaction),
-        FlushIntervalMs | FlushMessages | RollMs | MaxMessageBytes | Partitions => None,
+        FlushIntervalMs | FlushMessages | RollMs | MaxMessageBytes | Partitions | Priorities => None,
         #[cfg(test)]
         Test => None,
     }

@@ -16,6 +16,11 @@ use alloc::format;
 const DEAD_LETTERS_WAIT_MS: u64 = 2_000;
 
 impl Partition {
+    /// The escaped name of a work queue that has not finished the job at this offset.
+    pub(crate) fn queue_that_owes(&self, job: Offset) -> Option<&str> {
+        self.queues.by_name().find(|queue| queue.owes(&self.topic, job)).map(|queue| queue.name())
+    }
+
     pub(crate) fn run_for_jobs(
         &mut self,
         cx: &mut Context,
@@ -28,6 +33,13 @@ impl Partition {
                 let own = own.as_ref().map(|(name, from)| (Consumer::Named(op.caller.full_name(name)), Offset(*from)));
                 let (queue, topic) = self.queue(&names::folder(queue))?;
                 Ok(Outcome::Done(Reply::DeliversAlone(queue.delivers_alone(cx, topic, own))))
+            }
+            JobsCommand::Outranks { .. } if self.priority().is_none() => Ok(Outcome::Done(Reply::Outranks(None))),
+            JobsCommand::Outranks { queue } => {
+                let queue = &*names::folder(queue);
+                let has_job = self.has_job(cx, queue);
+                let search = self.search_for_jobs(queue).filter(|_| !has_job);
+                Ok(search.map_or(Outcome::Done(Reply::Outranks(Some(has_job))), |cause| Outcome::wait([cause])))
             }
             JobsCommand::AwaitDeadLetters => {
                 let deadline = Some(op.received.after_ms(DEAD_LETTERS_WAIT_MS)).filter(|at| cx.now() < *at);

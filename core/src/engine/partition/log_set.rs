@@ -28,6 +28,7 @@ pub(crate) struct LogSet {
     pub(super) members: Vec<Member>,
     /// Dead-letter logs are created on demand, so there may be none, and more can follow at any time.
     pub(super) is_of_dead_letters: bool,
+    pub(super) has_priorities: bool,
 }
 
 pub(super) struct Member {
@@ -79,7 +80,11 @@ impl LogSet {
         let queues = || self.served(partitions).filter_map(|it| Some((it.queues.find(group)?, &it.topic)));
         let worker = op.caller.usage().worker;
         queues().find(|(queue, topic)| queue.has_lone_jobs() || queue.is_lone_job_due(cx, topic, worker, false))?;
-        let is_due = queues().any(|(queue, topic)| queue.is_lone_job_due(cx, topic, worker, false));
+        // A lone job of a lower priority does not come next, so a pause for it would be in vain.
+        let with_job = queues().filter(|(queue, topic)| self.has_priorities && queue.has_job_for(cx, topic, worker));
+        let highest = with_job.filter_map(|(_, topic)| topic.priority()).max();
+        let is_due = queues()
+            .any(|(queue, topic)| topic.priority() >= highest && queue.is_lone_job_due(cx, topic, worker, false));
         queues().map(|(queue, _)| queue.holding(cx, &op.caller, op.received)).max()?.pause(cx, op, is_due, wait_ms)
     }
 
@@ -112,7 +117,8 @@ impl Partitions {
         if let Some(topic) = self.topics.named(name) {
             let id = |index| topic.partition(index).ok_or_else(|| names::partition(name, index));
             let members = (0..topic.count()).map(|index| Member { index, id: id(index) }).collect();
-            return Some(LogSet { members, is_of_dead_letters: false });
+            let has_priorities = topic.description().priorities() > 0;
+            return Some(LogSet { members, is_of_dead_letters: false, has_priorities });
         }
         let topic = name.strip_suffix(names::DEAD_SUFFIX)?;
         let count = Some(self.topics.dead_letter_sources(name)).filter(|count| *count > 0)?;
@@ -122,7 +128,7 @@ impl Partitions {
             Ok(_) => true,
             Err(name) => self.quarantined().contains_key(&*names::folder(name)),
         });
-        Some(LogSet { members, is_of_dead_letters: true })
+        Some(LogSet { members, is_of_dead_letters: true, has_priorities: false })
     }
 
     /// The number of partitions, if this is the name of a topic that has several.

@@ -12,6 +12,7 @@
 //! | `groups.rs`, `cursor.rs`, `group_file.rs` | ordered groups |
 //! | `queues.rs`, `queue/`, `missing_queues.rs` | work queues |
 //! | `log_set.rs`, `rotation.rs` | requests for all partitions of a topic |
+//! | `priorities.rs` | partitions as priorities |
 //! | `jobs.rs` | what scripts need of work queues |
 //! | `removal.rs` | deletion |
 //! | `upkeep.rs` | what maintenance and replication need |
@@ -34,6 +35,7 @@ mod missing_queues;
 mod offsets_alias;
 mod paced_read;
 mod parts;
+mod priorities;
 mod publish;
 mod queue;
 mod queues;
@@ -52,6 +54,7 @@ mod topic;
 mod upkeep;
 
 pub(crate) use log_set::LogSet;
+pub(crate) use priorities::check_not_compacted;
 pub(crate) use publish::{NotPublished, Publisher};
 pub(crate) use queue::{Confirmation, WorkerLoad};
 pub(crate) use queues::not_created;

@@ -5,6 +5,7 @@ use super::{Partition, Partitions};
 use crate::engine::api::{Content, Publish, TopicPartition};
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
+use crate::engine::format::frame::log_number;
 use crate::engine::format::names;
 use crate::engine::io::PartitionId;
 use crate::engine::topic::{Topic, TopicDescription};
@@ -26,6 +27,11 @@ impl Partition {
     /// The escaped name of its topic.
     pub(crate) fn topic_name(&self) -> &str {
         self.topic.part.as_ref().map_or_else(|| self.topic.own_name(), |part| &part.topic.name)
+    }
+
+    /// Tells its topic from an earlier one of that name. Clients may know it.
+    pub(crate) fn topic_number(&self) -> u64 {
+        log_number(&self.topic.part.as_ref().map_or_else(|| self.toml().topic_id(), |part| part.topic.id))
     }
 
     /// What its own file says about its topic.
@@ -161,7 +167,16 @@ impl Partitions {
     /// The name of the partition for a publish that names only its topic. A key goes where Kafka's Java client would send it. A publish
     /// with an id goes where a repeat will look for it (P16).
     #[cold]
-    pub(crate) fn choose(&mut self, topic: &str, count: u32, publish: &Publish) -> Result<String, RequestError> {
+    pub(crate) fn choose(
+        &mut self,
+        topic: &str,
+        count: u32,
+        priority: u32,
+        publish: &Publish,
+    ) -> Result<String, RequestError> {
+        if self.priorities_of(topic) > 0 {
+            return Ok(self.choose_by_priority(topic, priority, publish));
+        }
         let of_key = |key: &[u8]| (murmur2(key) & i32::MAX as u32) % count;
         let mut indexes: Vec<u32> = match &publish.content {
             Content::Message { attributes, .. } => attributes.key.as_deref().map(of_key).into_iter().collect(),

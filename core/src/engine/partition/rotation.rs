@@ -2,6 +2,8 @@
 //!
 //! - **Fairness.** The search begins after the log that has delivered last to this group. The group remembers that, so
 //!   it holds however its consumers connect. Each queue wakes its waiters in order of arrival.
+//! - **Priorities.** If the topic has them, a RESERVE begins with the highest instead. It does not pass one that may
+//!   have a job (P28).
 //! - **No lost wake-up.** The logs are asked and the operation is parked in one step, with a cause for each log.
 //! - **A log that fails does not stop the others.** Its error takes the place of the reply without messages, when the
 //!   wait is over. So nobody takes a part of the topic for the whole.
@@ -75,7 +77,14 @@ impl Partitions {
         };
 
         let (first, turn) = self.next_turn(set, group);
-        for member in set.members[first..].iter().chain(&set.members[..first]) {
+        let by_priority =
+            set.has_priorities && matches!(request, Request::Queue { command: QueueCommand::Reserve { .. }, .. });
+        let count = set.members.len();
+        for step in 0..count {
+            if by_priority && !round.unfinished.is_empty() {
+                break;
+            }
+            let member = &set.members[if by_priority { count - 1 - step } else { (first + step) % count }];
             let partition = match &member.id {
                 Ok(id) => self.get_mut(*id).expect("it is in the set"),
                 Err(name) => {
@@ -111,6 +120,9 @@ impl Partitions {
                     round.causes.extend(partition.cause_of(cx, &Awaited::Queue(name.into())).ok().flatten());
                     round.error.get_or_insert(error);
                 }
+            }
+            if by_priority && round.unfinished.is_empty() {
+                round.unfinished.extend(partition.search_for_jobs(group));
             }
         }
         round.finish(cx, op, set, request)

@@ -148,6 +148,7 @@ impl Partitions {
         self.by_id.len()
             - usize::from(self.commit_log.is_some())
             - usize::from(self.named(layout::KAFKA_ACCESS).is_some())
+            - usize::from(self.named(layout::SCHEDULES).is_some())
     }
 
     pub(crate) fn commit_log(&self) -> Option<&Partition> {

@@ -56,6 +56,11 @@ impl PartitionState {
         self.part.as_ref().map_or_else(|| self.own_name(), |part| &part.name)
     }
 
+    /// `None`: its topic has no priorities.
+    pub(super) fn priority(&self) -> Option<u32> {
+        self.part.as_ref().filter(|part| part.topic.priorities() > 0).map(|part| part.index)
+    }
+
     /// What its topic was told.
     pub(super) fn settings(&self) -> &Settings {
         self.part.as_ref().filter(|part| part.index > 0).map_or(&self.toml.settings, |part| &part.topic.settings)

@@ -13,6 +13,7 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
+use crate::engine::format::schedule::{ScheduleDefinition, ScheduleKey};
 use crate::engine::format::{group_commit, layout, names};
 use crate::engine::operation::{Caller, Operation, Principal};
 use crate::engine::ordered::{OrderedMap, OrderedSet};
@@ -200,6 +201,21 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
 /// Tells the operator who has changed Kafka's configs of a topic.
 pub(crate) fn audit_configs(cx: &Context, caller: &Caller, topic: &str, change: &str) {
     report_change(cx, caller, "ALTER", topic, Vec::from([("settings", text(change))]));
+}
+
+/// Tells the operator who has changed or run a schedule. Its job may be confidential.
+pub(crate) fn audit_schedule(
+    cx: &Context,
+    caller: &Caller,
+    action: &str,
+    key: &ScheduleKey,
+    set: Option<&ScheduleDefinition>,
+) {
+    let mut details = Vec::from([("schedule", text(&names::unescape(&key.name)))]);
+    if let Some(definition) = set {
+        details.extend([("cron", text(&definition.cron)), ("zone", text(&definition.zone))]);
+    }
+    report_change(cx, caller, action, &key.topic, details);
 }
 
 fn report_change(cx: &Context, caller: &Caller, verb: &str, topic: &str, details: Vec<(&'static str, FieldValue)>) {

@@ -28,7 +28,9 @@ mod sign_in;
 mod turns;
 mod unserved;
 
-pub(crate) use audit::{audit_configs, audit_kafka_group, audit_provisioning, audit_request, audit_transaction_abort};
+pub(crate) use audit::{
+    audit_configs, audit_kafka_group, audit_provisioning, audit_request, audit_schedule, audit_transaction_abort,
+};
 pub use inheritance::InheritedClients;
 
 use crate::engine::access::{self, Identity, Users};

@@ -4,7 +4,7 @@ use crate::engine::access::{Right, Rights};
 use crate::engine::acl::{AclOperation, CLUSTER, ProvisionedUser, RequiredAcls, RequiredOperations, Resource};
 use crate::engine::api::{
     BrokerCommand, ConfigCommand, KafkaGroupCommand, KafkaTopicCommand, PartitionCommand, RecordChange, Request,
-    SessionCommand, TopicCommand, TopicRef, TransactionCommand, name_of,
+    ScheduleCommand, SessionCommand, TopicCommand, TopicRef, TransactionCommand, name_of,
 };
 use crate::engine::format::{group_commit, names};
 use crate::engine::operation::Operation;
@@ -129,6 +129,7 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'
     };
     match request {
         Request::Publish(publish) => for_log(Some(Right::Publish), &publish.topic),
+        Request::Prioritized { publish, .. } => for_log(Some(Right::Publish), &publish.topic),
         Request::Transaction(transaction) => transaction.parts.iter().try_for_each(|part| check(topics, part, grants)),
         Request::At { request, .. } | Request::As { request, .. } => check(topics, request, grants),
         Request::Session { command } => for_all_topics(command.right()),
@@ -143,12 +144,19 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'
         {
             Ok(())
         }
+        Request::Broker { command: BrokerCommand::ListSchedules { filter } } if let Some(topic) = &filter.topic => {
+            for_topic(grants, Some(Right::Observe), topic)
+        }
         Request::Broker { command } => for_all_topics(command.right()),
         Request::Topic { topic, command } => for_log(command.right(), topic),
         Request::Log { topic, command } => for_log(command.right(), topic),
         Request::Group { topic, command, .. } => for_log(command.right(), topic),
         Request::Queue { topic, command, .. } => for_log(command.right(), topic),
         Request::Jobs { topic, command } => for_log(command.right(), topic),
+        Request::Schedule { topic, command, .. } => {
+            for_log(command.right(), topic)?;
+            for_log(matches!(command, ScheduleCommand::SetSchedule { .. }).then_some(Right::Publish), topic)
+        }
         // Without `--auto-create on`, routing checks the right to manage before it creates the topic.
         Request::KafkaTopic { topic, command: KafkaTopicCommand::EnsureTopic }
             if grants.for_topic(Right::Publish, topic, topic).is_ok() =>

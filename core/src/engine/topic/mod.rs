@@ -18,7 +18,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::kafka_configs::KafkaConfigs;
 use crate::engine::ordered::{OrderedMap, OrderedSet};
-use crate::engine::settings::Settings;
+use crate::engine::settings::{Setting, Settings};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -55,6 +55,11 @@ impl TopicDescription {
 
     pub(crate) fn count(&self) -> u32 {
         self.settings.partitions()
+    }
+
+    /// How many priorities it has. 0: none. A repair can leave the setting with another number than the partitions.
+    pub(crate) fn priorities(&self) -> u32 {
+        if self.settings.get(Setting::Priorities) > Some(0) { self.count() } else { 0 }
     }
 
     /// The escaped name under which a partition is stored. Partition 0 has that of the topic, so growth renames

@@ -6,5 +6,6 @@ pub(super) mod kafka_groups;
 pub(super) mod kafka_topics;
 pub(super) mod kafka_transactions;
 pub(super) mod modern_groups;
+pub(super) mod schedules;
 pub(super) mod status;
 pub(super) mod topics;

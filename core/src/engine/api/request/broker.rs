@@ -6,10 +6,11 @@ use super::table::commands;
 use crate::engine::access::Right::{self, Manage, Observe};
 use crate::engine::acl::{AccessChange, AclOperation, Resource, UserRegistry};
 use crate::engine::api::{
-    Awaited, BrokerConfig, Cluster, GroupView, Level, Messages, ReadFrom, Reply, TopicRef, TopicStatus,
+    Awaited, BrokerConfig, Cluster, GroupView, Level, Messages, ReadFrom, Reply, ScheduleFilter, TopicRef, TopicStatus,
     TransactionPage, Watcher,
 };
 use crate::engine::format::features::FrameFeatures;
+use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -97,6 +98,9 @@ commands! {
 
     /// All changes take effect, or none.
     Provision { changes: Rc<[AccessChange]> } verb "PROVISION", needs Right::Provision;
+
+    /// Lists schedules, in pages and sorted by topic and name. A topic that it names needs the right to observe.
+    ListSchedules { filter: Box<ScheduleFilter> } verb "SCHEDULES", needs None;
 
     /// Lists Kafka's groups, without their members.
     ListKafkaGroups verb "GROUP", needs None, returns Vec<GroupView> { Reply::KafkaGroups(groups) => groups };

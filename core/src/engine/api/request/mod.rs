@@ -9,6 +9,7 @@ mod kafka_group;
 mod kafka_topic;
 mod kafka_transaction;
 mod queue;
+mod schedule;
 mod session;
 mod table;
 mod topic;
@@ -20,6 +21,7 @@ pub(crate) use kafka_group::{KafkaGroupCommand, ShareCommand};
 pub(crate) use kafka_topic::{ConfigCommand, KafkaTopicCommand, PartitionCommand};
 pub(crate) use kafka_transaction::TransactionCommand;
 pub(crate) use queue::{JobsCommand, QueueCommand};
+pub(crate) use schedule::ScheduleCommand;
 pub(crate) use session::SessionCommand;
 pub(crate) use topic::{LogCommand, TopicCommand};
 pub(crate) use transaction::{PartRole, Transaction, TransactionPart};
@@ -27,7 +29,8 @@ pub(crate) use transaction::{PartRole, Transaction, TransactionPart};
 /// A struct for each row of the tables.
 pub(crate) mod command {
     pub(crate) use super::{
-        broker::*, group::*, kafka_group::*, kafka_topic::*, kafka_transaction::*, queue::*, session::*, topic::*,
+        broker::*, group::*, kafka_group::*, kafka_topic::*, kafka_transaction::*, queue::*, schedule::*, session::*,
+        topic::*,
     };
 }
 
@@ -45,6 +48,8 @@ use alloc::vec::Vec;
 pub(crate) enum Request {
     /// `PUB`, `PUBN`, `PUBB` and `XADD`.
     Publish(Publish),
+    /// A publish with a priority above 0. The released `Publish` can get no field.
+    Prioritized { priority: u32, publish: Box<Publish> },
     /// `TX` and `EXEC`.
     Transaction(Box<Transaction>),
     /// For the client's own connection.
@@ -61,6 +66,8 @@ pub(crate) enum Request {
     Queue { topic: TopicRef, group: String, command: QueueCommand },
     /// For the jobs of one log. If it was a plain topic that has grown since, that is partition 0.
     Jobs { topic: TopicRef, command: Rc<JobsCommand> },
+    /// For the schedule with this escaped name.
+    Schedule { topic: TopicRef, name: String, command: ScheduleCommand },
     /// For a topic as Kafka's clients see it. The name is escaped.
     KafkaTopic { topic: Arc<str>, command: KafkaTopicCommand },
     /// For Kafka's configs of a topic. The name is escaped.
@@ -118,7 +125,7 @@ impl Request {
     /// The nearest verb of the line protocol, for people.
     pub(crate) fn verb(&self) -> &'static str {
         match self {
-            Request::Publish(_) => "PUB",
+            Request::Publish(_) | Request::Prioritized { .. } => "PUB",
             Request::Transaction(_) => "TX",
             Request::Session { command } => command.verb(),
             Request::Broker { command } => command.verb(),
@@ -127,6 +134,7 @@ impl Request {
             Request::Group { command, .. } => command.verb(),
             Request::Queue { command, .. } => command.verb(),
             Request::Jobs { command, .. } => command.verb(),
+            Request::Schedule { command, .. } => command.verb(),
             Request::KafkaTopic { command, .. } => command.verb(),
             Request::Config { command, .. } => command.verb(),
             Request::Partition { command, .. } => command.verb(),
@@ -140,7 +148,7 @@ impl Request {
     /// Whether it is an [administrative change](super::change).
     pub(crate) fn is_change(&self) -> bool {
         match self {
-            Request::Publish(_) | Request::Transaction(_) => false,
+            Request::Publish(_) | Request::Prioritized { .. } | Request::Transaction(_) => false,
             Request::Session { command } => command.is_change(),
             Request::Broker { command } => command.is_change(),
             Request::Topic { command, .. } => command.is_change(),
@@ -148,6 +156,7 @@ impl Request {
             Request::Group { command, .. } => command.is_change(),
             Request::Queue { command, .. } => command.is_change(),
             Request::Jobs { command, .. } => command.is_change(),
+            Request::Schedule { command, .. } => command.is_change(),
             Request::KafkaTopic { command, .. } => command.is_change(),
             Request::Config { command, .. } => command.is_change(),
             Request::Partition { command, .. } => command.is_change(),
@@ -176,11 +185,31 @@ impl Request {
             | Request::Log { topic, .. }
             | Request::Group { topic, .. }
             | Request::Queue { topic, .. }
-            | Request::Jobs { topic, .. } => Some(name_of(topic)),
+            | Request::Jobs { topic, .. }
+            | Request::Schedule { topic, .. } => Some(name_of(topic)),
+            Request::Prioritized { publish, .. } => Some(name_of(&publish.topic)),
             Request::KafkaTopic { topic, .. } | Request::Config { topic, .. } => Some(topic),
             Request::Partition { place, .. } => Some(&place.topic),
             Request::Broker { command: BrokerCommand::Read { from, .. } } => Some(name_of(&from.first()?.0)),
             Request::At { request, .. } | Request::As { request, .. } => request.topic(),
+            _ => None,
+        }
+    }
+
+    /// A publish with its priority.
+    pub(crate) fn publish(publish: Publish, priority: u32) -> Request {
+        match priority {
+            0 => Request::Publish(publish),
+            _ => Request::Prioritized { priority, publish: Box::new(publish) },
+        }
+    }
+
+    /// Reverses [`Request::publish`].
+    #[inline]
+    pub(crate) fn as_publish(&self) -> Option<(&Publish, u32)> {
+        match self {
+            Request::Publish(publish) => Some((publish, 0)),
+            Request::Prioritized { priority, publish } => Some((publish, *priority)),
             _ => None,
         }
     }
@@ -271,10 +300,14 @@ impl Request {
                 content_bytes(publish) + buffer_bytes
             }
             Request::Publish(publish) => content_bytes(publish),
+            Request::Prioritized { publish, .. } => content_bytes(publish) + buffer_bytes,
+            Request::Schedule { command: ScheduleCommand::SetSchedule { definition }, .. } => {
+                definition.message_bytes() as u64
+            }
             Request::Transaction(transaction) => {
                 let mut bytes = buffer_bytes + size_of_val(&transaction.parts[..]) as u64;
                 for part in &transaction.parts {
-                    bytes += if let Request::Publish(publish) = part { content_bytes(publish) } else { part.memory() };
+                    bytes += part.as_publish().map_or_else(|| part.memory(), |(publish, _)| content_bytes(publish));
                 }
                 bytes
             }

@@ -45,6 +45,7 @@ impl TransactionPart for Request {
     fn role(&self) -> Option<PartRole> {
         match self {
             Request::Publish(publish) => Some(PartRole::of_publish(publish)),
+            Request::Prioritized { publish, .. } => Some(PartRole::of_publish(publish)),
             Request::Group { command: GroupCommand::Ack { level, .. }, .. }
             | Request::Queue { command: QueueCommand::Confirm { level, .. }, .. } => {
                 Some(PartRole { level: *level, has_id: false })
@@ -119,7 +120,7 @@ impl Transaction {
     }
 
     pub(crate) fn publishes(&self) -> impl Iterator<Item = &Publish> {
-        self.parts.iter().filter_map(|part| if let Request::Publish(publish) = part { Some(publish) } else { None })
+        self.parts.iter().filter_map(|part| Some(part.as_publish()?.0))
     }
 
     /// The error of a part that is no request, as that of the transaction.

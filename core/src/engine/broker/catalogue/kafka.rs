@@ -13,7 +13,7 @@ use crate::engine::kafka_configs::{ConfigChange, TopicConfig};
 use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::defaults;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
-use crate::engine::partition::{Partitions, check_settings};
+use crate::engine::partition::{Partitions, check_not_compacted, check_settings};
 use crate::engine::session::audit_configs;
 use crate::engine::settings::{Setting, Settings};
 use alloc::string::String;
@@ -92,6 +92,7 @@ impl Catalogue {
         }
         let after =
             change.apply(&before, &defaults::for_kafka(name, &cx.config)).map_err(RequestError::invalid_config)?;
+        check_not_compacted(name, &after.settings)?;
         let covers_other_logs = partitions.topics().with_dead_letters(name).is_some();
         // MirrorMaker sets the same values again and again, and each time would rewrite a file in every partition.
         if validate_only || (after == before && !covers_other_logs) {

@@ -118,6 +118,10 @@ impl Catalogue {
         !self.deleting.is_empty()
     }
 
+    pub(super) fn is_deleting_topic(&self, name: &str) -> bool {
+        self.reserved.contains_key(&*names::folder(name))
+    }
+
     /// Takes the next step of a change that concerns several logs. Returns false if there is none now.
     #[inline]
     pub(super) fn advance(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {

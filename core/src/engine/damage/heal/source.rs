@@ -418,5 +418,6 @@ impl HealSource {
 }
 
 fn is_internal(dir: &str) -> bool {
-    [layout::COMMIT_LOG, layout::KAFKA_COMMITS, layout::KAFKA_ACCESS].iter().any(|name| dir == layout::topic(name))
+    let names = [layout::COMMIT_LOG, layout::KAFKA_COMMITS, layout::KAFKA_ACCESS, layout::SCHEDULES];
+    names.iter().any(|name| dir == layout::topic(name))
 }

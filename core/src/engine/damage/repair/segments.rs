@@ -35,6 +35,8 @@ use core::ops::Range;
 const BELOW_COMMIT_LOG: &str = "below-commit-log";
 const LOST_ACLS: &str = "ACLs or SCRAM credentials of Kafka's tools may be lost, and then none of them holds; if the \
                          broker says so at its start, create them all again";
+const LOST_SCHEDULES: &str = "schedules or their latest changes may be lost, and so may a run that falls into this \
+                              downtime; check them with plimsoll schedule list after the start";
 const LOST_COMMITS: &str = "commits of Kafka's groups are lost, so they can process messages again, also with \
                             transactions; retain-consumed waits for the groups that plimsoll status names after the \
                             start; set their offsets, or delete them";
@@ -382,7 +384,11 @@ impl SegmentSurvey<'_> {
             let (file, mut note) = (file.clone(), core::mem::take(&mut note));
             if self.log.name.queue.is_none() && layout::has_brokers_state(&self.log.name.topic) && !lost.is_empty() {
                 note += if note.is_empty() { "" } else { "; " };
-                note += if self.log.name.topic == layout::KAFKA_ACCESS { LOST_ACLS } else { LOST_COMMITS };
+                note += match self.log.name.topic.as_str() {
+                    layout::KAFKA_ACCESS => LOST_ACLS,
+                    layout::SCHEDULES => LOST_SCHEDULES,
+                    _ => LOST_COMMITS,
+                };
             }
             self.plan.hurt(
                 &self.log.name,

@@ -124,7 +124,8 @@ fn an_accepted_difference_stays_accepted_in_both_roles_until_a_value_changes() {
 fn every_setting_but_the_memory_is_compared() {
     let mut primary = first(&Config::default());
     let rows = ROWS.iter().map(|row| (row.name, row.range.clone()));
-    for (name, range) in rows.chain(SETTINGS.iter().map(|row| (compared::name_of(row), row.range()))) {
+    let defaults = SETTINGS.iter().filter(|row| row.has_broker_default());
+    for (name, range) in rows.chain(defaults.map(|row| (compared::name_of(row), row.range()))) {
         let mut seen = Vec::new();
         for value in [range.start(), range.end()] {
             let mut standby = Config::default();

@@ -464,6 +464,10 @@ impl LeaseTable {
         self.owned.get(consumer)?.first().copied()
     }
 
+    pub(super) fn is_pending(&self, offset: Offset) -> bool {
+        self.pending.contains_key(&offset)
+    }
+
     /// Whether a consumer has the message, or is about to get it.
     pub(super) fn is_taken(&self, offset: Offset) -> bool {
         self.pending.get(&offset).is_some_and(|pending| pending.state.consumer().is_some())

@@ -119,6 +119,11 @@ impl Queue {
             || self.share.next().0 < self.share.cancellations().end()
     }
 
+    /// What to wait for, if it is reading messages that may be due.
+    pub(in crate::engine::partition) fn search_for_jobs(&self) -> Option<WakeCondition> {
+        self.look.is_busy().then(|| WakeCondition::Reads(self.key()))
+    }
+
     /// Whether the backlog can't grow.
     pub(super) fn is_cramped(&self, cx: &Context) -> bool {
         let is_large = self.share.backlog.index().len() >= cx.io.scaled(STEP_MESSAGES);

@@ -401,7 +401,7 @@ impl Queue {
     }
 
     /// The same without `concurrency` and `rate`.
-    fn has_job_for(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
+    pub(super) fn has_job_for(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
         let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
         let is_ready = self.share.has_ready(limit, self.bounds(cx, topic, worker), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.

@@ -32,7 +32,7 @@ impl Queue {
     }
 
     #[inline]
-    pub(super) fn is_ordered(&self) -> bool {
+    pub(in crate::engine::partition) fn is_ordered(&self) -> bool {
         self.toml.queue.get(QueueSetting::Order) == Some(1)
     }
 
@@ -164,6 +164,8 @@ pub(in crate::engine::partition) fn check_settings(
             (setting, format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)"))
         } else if settings.get(QueueSetting::RatePeriodMs) == Some(0) {
             (QueueSetting::RatePeriodMs, "rate-period-ms must be at least 1".into())
+        } else if is_over(QueueSetting::Order, 0) && topic.priority().is_some() {
+            (QueueSetting::Order, "the topic has priorities, which would break order=key".into())
         } else if layout::is_of_dead_letters(&topic.name)
             && let Some(setting) = first_over([QueueSetting::MaxDeliveries, QueueSetting::ExpireMs], 0)
         {

@@ -148,6 +148,14 @@ impl Queue {
         JobInQueue { queue: self.full_name.clone(), stage, is_paused: topic.is_paused(&self.name) }
     }
 
+    /// Whether it has still to deliver this job, or to get its confirmation.
+    pub(in crate::engine::partition) fn owes(&self, topic: &PartitionState, job: Offset) -> bool {
+        let is_waiting =
+            job >= self.share.next() || self.share.is_pending(job) || self.share.backlog.index().get(job.0).is_some();
+        let is_stored = (topic.log.start()..topic.log.next()).contains(&job);
+        self.share.is_taken(job) || (is_waiting && is_stored && !self.share.cancellations().contains(job.0))
+    }
+
     /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
     pub(super) fn look_for(
         &mut self,

@@ -1,4 +1,4 @@
-//! Reads the attributes of a message: `key=`, `id=`, `idText=`, `sent=`, `delay=`, `at=`, `null=` and `h.<name>=`.
+//! Reads the attributes of a message: `key=`, `id=`, `idText=`, `sent=`, `delay=`, `at=`, `priority=`, `null=` and `h.<name>=`.
 
 use super::quote::quoted;
 use super::words::{Words, parse_number, parse_time};
@@ -20,12 +20,14 @@ pub(super) struct ParsedAttributes {
     pub(super) nulls: Nulls,
     pub(super) id: Option<(u64, u32)>,
     pub(super) id_text: Option<Vec<u8>>,
+    pub(super) priority: Option<u32>,
 }
 
 impl ParsedAttributes {
     /// Reads all remaining words.
     pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<ParsedAttributes, RequestError> {
-        let ParsedAttributes { mut attributes, mut nulls, mut id, mut id_text } = ParsedAttributes::default();
+        let ParsedAttributes { mut attributes, mut nulls, mut id, mut id_text, mut priority } =
+            ParsedAttributes::default();
         let (mut time, mut text_of_id) = (None, None);
         while let Some(word) = words.next() {
             let equals = memchr::memchr(b'=', word).unwrap_or(0);
@@ -51,6 +53,7 @@ impl ParsedAttributes {
                     text_of_id = read.text;
                     id.replace(read.id).is_none()
                 }
+                (b"priority", _) if takes_id => priority.replace(words.priority(word)?).is_none(),
                 (b"idText", _) => id_text.replace(decoded(value)?).is_none(),
                 (b"null", _) => {
                     let named = parse_nulls(value).ok_or_else(|| wrong("a list like null=value,0,2"))?;
@@ -72,7 +75,7 @@ impl ParsedAttributes {
         if let Some((header, value)) = time {
             add_header(&mut attributes, header.into(), value.into())?;
         }
-        Ok(ParsedAttributes { attributes, nulls, id, id_text: id_text.or(text_of_id) })
+        Ok(ParsedAttributes { attributes, nulls, id, id_text: id_text.or(text_of_id), priority })
     }
 
     /// Fails if a part is null and has bytes, which would be lost.

@@ -142,6 +142,7 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
         Reply::Rejected { offset } => number(out, "REJECTED ", *offset),
         Reply::Promoted { count } => number(out, "PROMOTED ", *count),
         Reply::JobSteps(steps) => return job_steps(out, steps, features.job_details),
+        Reply::Schedules(views) => return super::schedules::write(out, views),
         Reply::DoneJobs(jobs) => {
             for job in jobs {
                 number(out, "DONE ", job.offset);
@@ -499,6 +500,7 @@ fn cause(kind: ErrorKind) -> &'static str {
         ErrorKind::BadHeader | ErrorKind::BadHeaderName => "bad-header",
         ErrorKind::BadNulls => "bad-nulls",
         ErrorKind::TimedOut => "timed-out",
+        ErrorKind::NoSchedule => "no-schedule",
         ErrorKind::Plain(_)
         | ErrorKind::RedisErr
         | ErrorKind::RedisNoGroup

@@ -22,6 +22,7 @@ pub(super) mod names;
 mod positions;
 mod publish;
 mod quote;
+mod schedules;
 mod transaction;
 mod verbs;
 mod words;
@@ -82,7 +83,7 @@ pub(super) fn publish(
     last_topic: &mut LastTopic,
 ) -> Result<Request, RequestError> {
     let awaited = PendingPublish::read(Words { verb, rest: words }, body.len(), limits, last_topic)?;
-    Ok(Request::Publish(awaited.with(body, limits)?))
+    awaited.with(body, limits)
 }
 
 /// The codec of one connection. See the module.
@@ -238,10 +239,7 @@ impl LineCodec {
                     if let Err(error) = self.newline_behind_body(input, awaited.verb) {
                         return Next::Broken(error);
                     }
-                    return match awaited.with(body, &self.limits) {
-                        Ok(publish) => Next::Request(Request::Publish(publish)),
-                        Err(error) => Next::Refused(error),
-                    };
+                    return awaited.with(body, &self.limits).map_or_else(Next::Refused, Next::Request);
                 }
                 State::RefusedBody { verb, left } => {
                     let verb = *verb;

@@ -49,6 +49,16 @@ pub(in crate::engine::wire) fn group(word: &[u8], form: Form) -> Result<String, 
     read(word, form, "group", names::escape)
 }
 
+/// With `@` and the time of a run it must fit into the text of an id.
+pub(super) fn schedule(word: &[u8]) -> Result<String, RequestError> {
+    const BYTES_MAX: usize = 200;
+    let name = read(word, Form::Escaped, "schedule", names::escape)?;
+    if names::unescape(&name).len() > BYTES_MAX {
+        return Err(RequestError::new(Code::BadName, format!("the name of a schedule has at most {BYTES_MAX} bytes")));
+    }
+    Ok(name)
+}
+
 /// It is never the name of a file, so it is kept as it is.
 pub(in crate::engine::wire) fn consumer(word: &[u8], form: Form) -> Result<String, RequestError> {
     read(word, form, CONSUMER, |name| name.into())

@@ -4,7 +4,7 @@ use super::attributes::{ParsedAttributes, add_header};
 use super::names::{Form, LastTopic};
 use super::transaction;
 use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, line_bytes_max, line_too_long, parse_number, split_word};
-use crate::engine::api::{Attributes, Body, Content, Level, Publish, TopicRef};
+use crate::engine::api::{Attributes, Body, Content, Level, Publish, Request, TopicRef};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Batch;
 use crate::engine::format::percent;
@@ -18,12 +18,12 @@ pub(super) static VERBS: [Verb; 3] = [
     Verb {
         name: "PUBN",
         usage: "PUBN [@topic] <level> <number of bytes> [key=<key>] [id=<text>|<producer>:<sequence>] [delay=<ms>|at=<ms since 1970>] [sent=<ms since 1970>] \
-                [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
+                [priority=<number>] [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
     },
     Verb {
         name: "PUBB",
-        usage: "PUBB [@topic] <level> <messages> <number of bytes> [id=<producer>:<sequence>] [META] and then the bytes \
-                (before each message its length, u32; with META also its attributes and their length) and a newline",
+        usage: "PUBB [@topic] <level> <messages> <number of bytes> [id=<producer>:<sequence>] [priority=<number>] [META] \
+                and then the bytes (before each message its length, u32; with META also its attributes and their length) and a newline",
     },
 ];
 
@@ -34,6 +34,7 @@ pub(super) struct PendingPublish {
     topic: TopicRef,
     level: Level,
     id: Option<(u64, u32)>,
+    priority: u32,
     messages: ExpectedBody,
 }
 
@@ -105,10 +106,16 @@ impl PendingPublish {
         if is_batch(verb) {
             let count = count_of_batch(&mut words, bytes, limits)?;
             let (mut id, mut id_text) = (None, None);
-            if words.clone().next().is_some_and(|word| !word.eq_ignore_ascii_case(b"META")) {
+            let is_priority = |word: &[u8]| word.starts_with(b"priority=");
+            if words.clone().next().is_some_and(|word| !word.eq_ignore_ascii_case(b"META") && !is_priority(word)) {
                 let word = words.next().unwrap_or_default();
                 let read = words.id_with_text(word)?;
                 (id, id_text) = (Some(read.id), read.text);
+            }
+            let mut priority = 0;
+            if let Some(word) = words.clone().next().filter(|word| is_priority(word)) {
+                words.next();
+                priority = words.priority(word)?;
             }
             let has_attributes = words.meta()?;
             words.end()?;
@@ -117,6 +124,7 @@ impl PendingPublish {
                 topic,
                 level,
                 id,
+                priority,
                 messages: ExpectedBody::Batch { count, has_attributes, id_text },
             });
         }
@@ -124,12 +132,13 @@ impl PendingPublish {
         let described = ParsedAttributes::read(&mut words, true)?;
         described.check_nulls(bytes)?;
         check_size(&described.attributes, bytes, limits)?;
-        Ok(PendingPublish { verb, topic, level, id: described.id, messages: ExpectedBody::One(described) })
+        let (id, priority) = (described.id, described.priority.unwrap_or(0));
+        Ok(PendingPublish { verb, topic, level, id, priority, messages: ExpectedBody::One(described) })
     }
 
     /// Completes the publish with its body.
-    pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestError> {
-        let PendingPublish { verb, topic, level, id, messages } = self;
+    pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Request, RequestError> {
+        let PendingPublish { verb, topic, level, id, priority, messages } = self;
         let content = match messages {
             ExpectedBody::One(ParsedAttributes { attributes, nulls, id_text, .. }) => {
                 Content::with_id_text(attributes, &nulls, body, id, id_text.as_deref())
@@ -138,7 +147,7 @@ impl PendingPublish {
                 Content::Batch(batch(verb, &body, count, has_attributes, id, id_text.as_deref(), limits)?)
             }
         };
-        Ok(Publish { topic, level, id, content })
+        Ok(Request::publish(Publish { topic, level, id, content }, priority))
     }
 }
 

@@ -4,7 +4,7 @@
 use super::names::{self, Form};
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number};
-use super::{failed, job_story, kafka_groups, kafka_transactions, kafka_users, publish, transaction};
+use super::{failed, job_story, kafka_groups, kafka_transactions, kafka_users, publish, schedules, transaction};
 use crate::engine::api::{Claim, Level, Request, SeekTo, WaitingKind, command};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::queue_settings::{QueueSettings, with_redis_lease};
@@ -24,7 +24,7 @@ const TOPICS_MAX: usize = 100;
 type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, Read); 49] = [
+static VERBS: [(Verb, Read); 51] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -163,6 +163,18 @@ static VERBS: [(Verb, Read); 49] = [
         let (topic, group) = (words.topic()?, words.group()?);
         Ok(command::ListDone { topic, group, max: words.number_or("the number of messages", PENDING_MAX)? }.into())
     }),
+    (
+        Verb {
+            name: "SCHEDULE",
+            usage: "SCHEDULE [@topic] <name> pause|resume|run|delete|set [cron=<pattern>] [zone=<zone>] \
+                    [overlap=allow|skip] [priority=<number>] [key=<key>] [h.<name>=<value>]… [value=<value>]",
+        },
+        schedules::read_command,
+    ),
+    (
+        Verb { name: "SCHEDULES", usage: "SCHEDULES [@topic] [name=<name>] [afterTopic=<topic>] [after=<name>]" },
+        schedules::read_list,
+    ),
     (Verb { name: "QUEUES", usage: "QUEUES [@topic]" }, |words| Ok(command::Queues { topic: words.topic()? }.into())),
     (
         Verb { name: "PENDING", usage: "PENDING [@topic] <group> [<from offset> [<max messages> [<idle ms>]]]" },

@@ -306,6 +306,12 @@ impl<'a> Words<'a> {
         })
     }
 
+    /// Reads the word `priority=<number>`.
+    pub(super) fn priority(&self, word: &[u8]) -> Result<u32, RequestError> {
+        let number = word.strip_prefix(b"priority=").and_then(parse_number).and_then(|number| number.try_into().ok());
+        number.ok_or_else(|| self.wrong(format_args!("{} is not priority=<whole number>", quoted(word))))
+    }
+
     /// Fails if there is another word.
     pub(super) fn end(&mut self) -> Result<(), RequestError> {
         match self.next() {

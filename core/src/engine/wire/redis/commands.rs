@@ -115,15 +115,15 @@ static PUBLISHES: [(Verb, ReadPublish); 2] = [
         Verb {
             name: "PUB",
             usage: "PUB [topic] <level> <value> [key=<key>] [id=<text>|<producer>:<sequence>] [delay=<ms>|at=<ms since 1970>] [sent=<ms since 1970>] \
-                    [h.<name>=<value>]… [null=<parts>]",
+                    [priority=<number>] [h.<name>=<value>]… [null=<parts>]",
         },
         message,
     ),
     (
         Verb {
             name: "PUBB",
-            usage: "PUBB [topic] <level> <messages> <value>… [id=<producer>:<sequence>], or with META at the end \
-                    <attributes> <value>…",
+            usage: "PUBB [topic] <level> <messages> <value>… [id=<producer>:<sequence>] [priority=<number>], or with \
+                    META at the end <attributes> <value>…",
         },
         batch,
     ),

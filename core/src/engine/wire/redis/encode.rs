@@ -173,6 +173,7 @@ impl Dialect {
             | Reply::JobSteps(_)
             | Reply::DoneJobs(_)
             | Reply::IdTexts(_)
+            | Reply::Schedules(_)
             | Reply::Searched(_)
             | Reply::Waiting(_)
             | Reply::Consumers(_)

@@ -19,6 +19,7 @@ mod ids;
 mod info;
 mod keys;
 mod pending;
+mod priorities;
 mod read;
 mod words;
 

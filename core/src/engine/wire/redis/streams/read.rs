@@ -5,6 +5,7 @@ use super::words::{Group, Key, Words};
 use super::{Parsed, RunningCommand, Setup, error_of_redis, script, script_keeping, unless};
 use crate::engine::api::{AsConsumer, Awaited, Command, Item, LogDescription, LogOffsets, Messages, ReadFrom, command};
 use crate::engine::error::{Code, RequestError};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::redis::encode::Write;
 use crate::engine::wire::redis::entries::Entries;
 use alloc::format;
@@ -324,12 +325,19 @@ impl RunningCommand {
 
 impl GroupRead {
     async fn once(&self, run: &RunningCommand, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
+        let outranked = match self.streams.len() {
+            1 => OrderedSet::new(),
+            _ => {
+                let new = self.streams.iter().enumerate().filter(|(_, (_, place))| place.is_none());
+                run.outranked(new.map(|(at, (group, _))| (at, group))).await
+            }
+        };
         // A job that has to come alone is first. Otherwise a busy stream before its own would starve it.
-        if let Some(lone_job) = self.lone_job(run).await? {
+        if let Some(lone_job) = self.lone_job(run, &outranked).await? {
             return Ok(Vec::from([lone_job]));
         }
         let (mut found, mut damage) = (Vec::new(), None);
-        for (group, place) in &self.streams {
+        for (group, place) in self.streams_but(&outranked) {
             if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
                 break;
             }
@@ -348,15 +356,23 @@ impl GroupRead {
         report_if_alone(damage, &found)?;
         // If one was left out, empty histories would say that the consumer has nothing.
         let has_only_empty_histories = !found.is_empty() && found.iter().all(|(_, entries)| entries.count() == 0);
-        if has_only_empty_histories && let Some(lone_job) = self.lone_job(run).await? {
+        if has_only_empty_histories && let Some(lone_job) = self.lone_job(run, &outranked).await? {
             return Ok(Vec::from([lone_job]));
         }
         Ok(found)
     }
 
+    fn streams_but(&self, left_out: &OrderedSet<usize>) -> impl Iterator<Item = &(Group, Option<StreamPosition>)> {
+        self.streams.iter().enumerate().filter(|(at, _)| !left_out.contains(at)).map(|(_, stream)| stream)
+    }
+
     /// Reads the first stream whose next job has to come alone. Its queue keeps other jobs out of the reply.
-    async fn lone_job(&self, run: &RunningCommand) -> Result<Option<(&Key, Entries)>, RequestError> {
-        for (group, place) in &self.streams {
+    async fn lone_job(
+        &self,
+        run: &RunningCommand,
+        outranked: &OrderedSet<usize>,
+    ) -> Result<Option<(&Key, Entries)>, RequestError> {
+        for (group, place) in self.streams_but(outranked) {
             if self.delivers_alone(run, group, *place).await {
                 let portion = Portion { max: self.max, wait_ms: 0, shares_reply: false };
                 let entries = self.read(run, group, *place, portion).await.map_err(|error| group.error(error))?;

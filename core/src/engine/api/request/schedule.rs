@@ -1,0 +1,22 @@
+//! The commands for one schedule. `broker/schedules/commands.rs` runs them.
+
+use super::table::commands;
+use crate::engine::access::Right::{Manage, Publish};
+use crate::engine::api::{Reply, TopicRef};
+use crate::engine::format::schedule::ScheduleDefinition;
+use alloc::rc::Rc;
+use alloc::string::String;
+
+commands! {
+    ScheduleCommand for Request::Schedule { topic: TopicRef, name: String };
+
+    /// It also needs the right to publish.
+    SetSchedule { definition: Rc<ScheduleDefinition> } verb "SCHEDULE", needs Manage, changes true;
+
+    PauseSchedule { pauses: bool } verb "SCHEDULE", needs Manage, changes true;
+
+    /// Publishes its job now.
+    RunSchedule verb "SCHEDULE", needs Publish;
+
+    DeleteSchedule verb "SCHEDULE", needs Manage, changes true;
+}
