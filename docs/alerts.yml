@@ -121,6 +121,19 @@ groups:
           summary: Messages of work queue {{ $labels.queue }} in topic {{ $labels.topic }} have failed too often.
           action: Find out why, then give them back to this queue (plimsoll queue retry QUEUE --topic TOPIC --all).
 
+      - alert: PlimsollSchedulesLate
+        expr: plimsoll_schedules_late > 0 or plimsoll_schedules_damaged == 1
+        for: 2m
+        annotations:
+          summary: The broker {{ $labels.instance }} can't publish the runs of some schedules.
+          action: See why (plimsoll schedule list).
+
+      - alert: PlimsollScheduleSkips
+        expr: plimsoll_schedule_skipped_runs >= 3
+        annotations:
+          summary: Schedule {{ $labels.schedule }} of topic {{ $labels.topic }} leaves out runs, because its last job is unfinished.
+          action: See which job that is (plimsoll schedule list), and finish or cancel it.
+
       - alert: PlimsollTooManyConnections
         expr: increase(plimsoll_refused_total{code="TOO_MANY_CONNECTIONS"}[5m]) > 0
         annotations:

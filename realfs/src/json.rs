@@ -1,4 +1,4 @@
-//! The parts of a message as users write them in JSON.
+//! The parts of a message as users write and read them in JSON.
 //!
 //! Deserialize these types from the source text. A `serde_json::Value` in between would round numbers and sort keys.
 
@@ -8,7 +8,9 @@ use plimsoll_core::engine::format::message;
 use serde::de::{self, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
+use std::borrow::Cow;
 use std::fmt;
+use utoipa::ToSchema;
 
 /// The bytes of a value, a key or a header. A string gives its text, `{"base64": "…"}` the decoded bytes, and any other JSON its source
 /// text without the white space between tokens.
@@ -49,6 +51,31 @@ fn minify(json: &str) -> Vec<u8> {
         in_string || !byte.is_ascii_whitespace()
     };
     json.bytes().filter(keep).collect()
+}
+
+/// Text, or bytes that are no UTF-8 text
+#[derive(Serialize, ToSchema)]
+#[serde(untagged)]
+#[schema(as = Bytes)]
+pub(crate) enum Shown<'a> {
+    Text(Cow<'a, str>),
+    Encoded(#[schema(inline)] Encoded),
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Encoded {
+    base64: String,
+}
+
+impl<'a> Shown<'a> {
+    pub(crate) fn new(bytes: Cow<'a, [u8]>) -> Shown<'a> {
+        let text = match &bytes {
+            Cow::Borrowed(bytes) => str::from_utf8(bytes).map(Cow::Borrowed),
+            Cow::Owned(bytes) => str::from_utf8(bytes).map(|text| text.to_owned().into()),
+        };
+        text.map_or_else(|_| Shown::Encoded(Encoded { base64: STANDARD.encode(&bytes) }), Shown::Text)
+    }
 }
 
 /// The parts of a message that are null. JSON's `null` can't stand for them: as a value it is a text of four bytes.

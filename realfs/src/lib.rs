@@ -17,6 +17,7 @@ mod owner;
 mod printed_lines;
 mod queue_settings;
 mod replay;
+mod schedule_json;
 pub mod server;
 mod text;
 

@@ -56,6 +56,10 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
     (&["LIMIT_REACHED limit=… error=…"], Warning,
         "The broker has begun to refuse requests for this limit. `error` is the first refusal, and says what helps. \
          The line comes again after a minute without refusals."),
+    (&["SCHEDULE_WAITS topic=… schedule=… reason=…"], Warning,
+        "The topic refuses a run of a [schedule](schedules.md). The broker keeps trying."),
+    (&["SCHEDULE_REMOVED topic=… schedule=… reason=…"], Info,
+        "Its topic is gone."),
     (&["GROUP_NOT_STORED group=… reason=…"], Warning,
         "The disk is slow or full, so a change to the members of this Kafka group is not durable. The reason says \
          whether they wait or go on."),

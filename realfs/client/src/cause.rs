@@ -22,6 +22,8 @@ pub enum Cause {
     BadNulls,
     /// The timeout of its queue has taken the job from this worker.
     TimedOut,
+    /// The topic has no schedule of this name.
+    NoSchedule,
 }
 
 impl Cause {
@@ -36,6 +38,7 @@ impl Cause {
         Cause::BadHeader,
         Cause::BadNulls,
         Cause::TimedOut,
+        Cause::NoSchedule,
     ];
 
     /// The word in the reply.
@@ -50,6 +53,7 @@ impl Cause {
             Cause::BadHeader => "bad-header",
             Cause::BadNulls => "bad-nulls",
             Cause::TimedOut => "timed-out",
+            Cause::NoSchedule => "no-schedule",
         }
     }
 

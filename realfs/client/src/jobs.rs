@@ -82,7 +82,7 @@ fn numbers<'a>(offsets: &[u64]) -> impl Iterator<Item = Word<'a>> {
 }
 
 requests! {
-    /// As `store`, for a message that is due later or has a text as its id.
+    /// As `store`, for a message that is due later, or has a priority or a text as its id.
     fn enqueue(topic: Option<&str>, level: Level, job: &Job<'_>) -> Receipt {
         store(level, job.has_id(), |out| encode_job(out, topic, level, job))
     }

@@ -195,6 +195,7 @@ mod queue;
 mod raw;
 mod read_logs;
 mod resume;
+mod schedules;
 mod session;
 mod socket;
 mod store;
@@ -237,6 +238,7 @@ pub use publisher::{Publisher, Summary};
 pub use queue::{PendingState, PendingStatus, QueueStatus, Unconfirmed, WorkerStatus};
 #[cfg(feature = "raw-frames")]
 pub use raw::RawFrames;
+pub use schedules::{NextRun, Recurring, Schedule, ScheduleMessage};
 pub use socket::Socket;
 pub use store::Receipt;
 pub use transaction::Transaction;

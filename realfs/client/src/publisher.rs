@@ -5,7 +5,10 @@ use crate::error::{Code, Error};
 use crate::level::Level;
 use crate::position::Position;
 use crate::publish::Outcome;
-use crate::wire::{Nulls, Publication, append_to_batch, encode_batch, encode_publish_with_nulls};
+use crate::wire::{
+    BatchHead, Id, Job, Nulls, Publication, append_batch, append_to_batch, encode_job_with_nulls,
+    encode_publish_with_nulls,
+};
 use std::collections::VecDeque;
 use std::num::NonZeroU32;
 use std::thread;
@@ -27,6 +30,7 @@ pub struct Publisher {
     level: Level,
     window: usize,
     retry: bool,
+    priority: u32,
     batch: Option<Gathered>,
     /// The producer's number, and the number of its next request. `None` instead of that after the highest number was used.
     producer: Option<(u64, Option<u32>)>,
@@ -120,6 +124,7 @@ impl Publisher {
             level,
             window: window.max(1),
             retry,
+            priority: 0,
             batch: None,
             producer: None,
             pending: VecDeque::new(),
@@ -147,6 +152,12 @@ impl Publisher {
     /// publish the same messages from the start again, with the same numbers.
     pub fn with_ids(mut self, producer: u64, first: u32) -> Publisher {
         self.producer = Some((producer, Some(first)));
+        self
+    }
+
+    /// Gives each message this [priority](Job::priority).
+    pub fn with_priority(mut self, priority: u32) -> Publisher {
+        self.priority = priority;
         self
     }
 
@@ -228,13 +239,13 @@ impl Publisher {
         }
         let mut bytes = self.next_request()?;
         let id = self.next_id()?.or(message.id);
-        encode_publish_with_nulls(
-            &mut bytes,
-            self.topic.as_deref(),
-            self.level,
-            &Publication { id, ..*message },
-            nulls,
-        )?;
+        let (topic, message) = (self.topic.as_deref(), Publication { id, ..*message });
+        match self.priority {
+            0 => encode_publish_with_nulls(&mut bytes, topic, self.level, &message, nulls)?,
+            priority => {
+                encode_job_with_nulls(&mut bytes, topic, self.level, &Job::from(message).priority(priority), nulls)?
+            }
+        }
         self.send(Request { bytes, count: 1, label: self.label, is_repeated: false })
     }
 
@@ -246,7 +257,9 @@ impl Publisher {
         let mut bytes = self.next_request()?;
         let id = self.next_id()?;
         let batch = self.batch.as_mut().expect("it has messages");
-        encode_batch(&mut bytes, self.topic.as_deref(), self.level, id, batch.count, &batch.body)?;
+        let head =
+            BatchHead { id: id.map(Id::Numbers), count: batch.count, priority: self.priority, has_attributes: false };
+        append_batch(&mut bytes, self.topic.as_deref(), self.level, head, &batch.body)?;
         let count = u64::from(std::mem::take(&mut batch.count));
         batch.body.clear();
         self.send(Request { bytes, count, label: self.label, is_repeated: false })

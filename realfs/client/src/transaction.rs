@@ -59,7 +59,7 @@ impl Transaction {
         self.enqueue_with_nulls(topic, &Job::from(*message), nulls)
     }
 
-    /// As `publish`, for a job that may be due later.
+    /// As `publish`, for a job that may be due later or have a priority.
     pub fn enqueue(&mut self, topic: Option<&str>, job: &Job<'_>) -> &mut Transaction {
         self.enqueue_with_nulls(topic, job, Nulls::NONE)
     }
@@ -72,7 +72,7 @@ impl Transaction {
         let added = if job.has_id() {
             let sentence = "the messages of a transaction have no ids: use Transaction::with_id or with_text_id";
             Err(Error::Request(sentence.into()))
-        } else if id.is_none() && job.due == Due::Now {
+        } else if id.is_none() && job.due == Due::Now && job.priority == 0 {
             encode_publish_with_nulls(&mut self.body, topic, Level::Durable, &message, nulls)
         } else {
             encode_job_with_nulls(&mut self.body, topic, Level::Durable, &Job { message, id, ..*job }, nulls)

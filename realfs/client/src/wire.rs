@@ -18,7 +18,7 @@ pub(crate) use reply::{
     unexpected, words,
 };
 pub use reply::{expect_reply, parse_number, publish_reply};
-pub(crate) use request::has_id;
+pub(crate) use request::{BatchHead, append_batch, has_id};
 pub use request::{
     Due, Id, Job, Publication, Word, append_to_batch, encode_batch, encode_job, encode_job_batch,
     encode_job_with_nulls, encode_publish, encode_publish_batch, encode_publish_batch_with_nulls,

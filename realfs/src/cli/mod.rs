@@ -36,6 +36,7 @@ mod record;
 mod repair;
 mod restore;
 mod scan;
+mod schedule;
 mod scrub;
 mod seek;
 mod segment;
@@ -91,6 +92,7 @@ enum Command {
     Groups(groups::Args),
     Queue(queue::Args),
     Job(job::Args),
+    Schedule(schedule::Args),
     Seek(seek::Args),
     Transactions(transactions::Args),
     User(user::Args),
@@ -119,7 +121,7 @@ enum Command {
 
 /// The commands as people look for them. What a command does is said in its own file.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "job", "topic"]),
+    ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "job", "schedule", "topic"]),
     ("Run a broker", &["serve", "config", "user", "backup", "restore", "switch-over", "pair"]),
     ("Look", &["status", "top", "transactions", "find", "export", "import"]),
     ("When something is wrong", &["doctor", "scrub", "verify", "repair", "copy", "set-aside", "dump"]),
@@ -188,6 +190,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
         Command::Groups(args) => groups::run(args),
         Command::Queue(args) => queue::run(args),
         Command::Job(args) => job::run(args),
+        Command::Schedule(args) => schedule::run(args),
         Command::Seek(args) => seek::run(args),
         Command::Transactions(args) => transactions::run(args),
         Command::User(args) => user::run(args),

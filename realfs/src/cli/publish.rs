@@ -9,7 +9,7 @@ mod report;
 use super::connection::{Connection, topic_name};
 use super::failure::{Failure, complain, exit_code, messages};
 use super::signals;
-use super::topic_names;
+use super::{topic_names, values};
 use crate::exit;
 use crate::text::{self, LineReader};
 use clap::ValueEnum;
@@ -41,6 +41,7 @@ Examples:
   plimsoll pub 'order 17 paid'
   plimsoll pub @orders 'order 17 paid' --key 17 --header source=shop
   plimsoll pub @mails 'reminder for order 17' --delay 2d --id remind-17
+  plimsoll pub @mails 'reset password' --priority 2
   tail -f events.jsonl | plimsoll pub --topic orders
   plimsoll pub --file events.jsonl --level written --in-flight 1000
   plimsoll pub --batch 100 --file events.jsonl
@@ -87,10 +88,13 @@ pub(crate) struct Args {
     #[arg(long)]
     key: Option<String>,
     /// A header of every message. May be given several times
-    #[arg(long = "header", value_name = "NAME=VALUE", value_parser = header)]
+    #[arg(long = "header", value_name = "NAME=VALUE", value_parser = values::header)]
     headers: Vec<(Vec<u8>, Vec<u8>)>,
     #[command(flatten)]
     later: Later,
+    /// The priority of every message, if the topic has priorities. Work queues deliver the highest first
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    priority: u32,
     /// An id for one message, such as order-17. A message with an id that its partition remembers is a duplicate and is
     /// not stored, whatever its value. It remembers the last 100,000 for a day (dedup-texts, dedup-age). A key chooses
     /// the partition, so repeat the key too
@@ -149,11 +153,6 @@ impl LevelArg {
             LevelArg::Replicated => Level::Replicated,
         }
     }
-}
-
-fn header(text: &str) -> Result<(Vec<u8>, Vec<u8>), String> {
-    let (name, value) = text.split_once('=').ok_or("a header is written name=value")?;
-    Ok((name.as_bytes().to_vec(), value.as_bytes().to_vec()))
 }
 
 /// Publishes messages.

@@ -45,7 +45,8 @@ type Set = dyn Fn(&mut ProcessOptions, &str) -> Result<(), String> + Send + Sync
 /// In the order of `--help`.
 static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
     let of_process = of_process().into_iter();
-    of_process.chain(ROWS.iter().map(of_broker)).chain(topic_settings::flags().map(of_topics)).collect()
+    let for_all_topics = topic_settings::flags().filter(|flag| flag.rows[0].has_broker_default());
+    of_process.chain(ROWS.iter().map(of_broker)).chain(for_all_topics.map(of_topics)).collect()
 });
 
 /// The data directory, if nothing else is said.

@@ -14,7 +14,7 @@ use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::scripts::REDRIVE_QUEUE;
-use plimsoll_core::engine::settings::{Definition, SETTINGS, Setting, Settings};
+use plimsoll_core::engine::settings::{Definition, Setting, Settings};
 use std::collections::BTreeSet;
 use std::io::Write;
 
@@ -23,6 +23,7 @@ use std::io::Write;
 #[command(after_help = "\
 Examples:
   plimsoll topic create orders --retain-age 7d --capacity 2GiB
+  plimsoll topic create mails --priorities 3
   plimsoll topic alter orders --flush interval=50ms,messages=500 --retain-age default
   plimsoll topic show orders
   plimsoll topic purge orders 1200
@@ -223,7 +224,8 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
         return Err(Failure::Usage(format!("name a setting to change: {flags}")));
     }
     let mut client = args.connection.connect()?;
-    let sets_partitions = args.words.0.iter().any(|(name, _)| *name == SETTINGS[Setting::Partitions as usize].name);
+    let counts = [Setting::Partitions, Setting::Priorities].map(|setting| setting.definition().name);
+    let sets_partitions = args.words.0.iter().any(|(name, _)| counts.contains(name));
     let count_before = if sets_partitions { client.partitions(&args.topic)?.len() } else { 0 };
     client.alter(&args.topic, &args.words.0)?;
     if sets_partitions {

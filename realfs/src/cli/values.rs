@@ -33,6 +33,12 @@ pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
     }
 }
 
+/// A header of a message: `name=value`.
+pub(crate) fn header(text: &str) -> Result<(Vec<u8>, Vec<u8>), String> {
+    let (name, value) = text.split_once('=').ok_or("a header is written name=value")?;
+    Ok((name.as_bytes().to_vec(), value.as_bytes().to_vec()))
+}
+
 /// The number of a setting. [`Unit::show`] writes it.
 pub(crate) fn number(unit: Unit, range: &RangeInclusive<u64>, text: &str) -> Result<u64, String> {
     let value = match unit {

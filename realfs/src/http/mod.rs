@@ -49,6 +49,7 @@ mod process;
 mod prometheus;
 mod queue;
 mod routes;
+mod schedules;
 mod search;
 mod server;
 mod standby;

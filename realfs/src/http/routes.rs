@@ -6,7 +6,7 @@ use super::measures::{Detail, Measurement};
 use super::page_call::PageCall;
 use super::{
     Gateway, api, body, browse, failed, jobs, kafka_groups, kafka_transactions, messages, operations, prometheus,
-    queue, status, topics,
+    queue, schedules, status, topics,
 };
 use axum::extract::State;
 use axum::routing::{MethodFilter, MethodRouter, any};
@@ -43,6 +43,7 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/queue.js", include_str!("page/queue.js")),
     ("/queues.js", include_str!("page/queues.js")),
     ("/reset.js", include_str!("page/reset.js")),
+    ("/schedules.js", include_str!("page/schedules.js")),
     ("/settings.js", include_str!("page/settings.js")),
     ("/topic.js", include_str!("page/topic.js")),
     ("/transactions.js", include_str!("page/transactions.js")),
@@ -99,6 +100,12 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/create-topic", api_changes(topics::create))
         .route("/api/alter-topic", api_changes(topics::alter))
         .route("/api/delete-topic", api_changes(topics::delete))
+        .route("/api/schedules", api_answers(schedules::list))
+        .route("/api/set-schedule", api_changes(schedules::set))
+        .route("/api/pause-schedule", api_changes(|call| schedules::pause(call, true)))
+        .route("/api/resume-schedule", api_changes(|call| schedules::pause(call, false)))
+        .route("/api/run-schedule", api_changes(schedules::run))
+        .route("/api/delete-schedule", api_changes(schedules::delete))
         .route("/api/kafka-group", answers(kafka_groups::describe))
         .route("/api/reset-kafka-group", changes(kafka_groups::reset))
         .route("/api/delete-kafka-group", changes(kafka_groups::delete))

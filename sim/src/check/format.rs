@@ -11,6 +11,7 @@ use plimsoll_core::engine::format::layout;
 /// `name`: what the disk is called in the error. `durable`: the layer that would outlast a crash.
 pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
     access_is_listed(name, disk, durable)?;
+    schedules_are_listed(name, disk, durable)?;
     batches_are_listed(name, disk, durable)?;
     id_texts_are_listed(name, disk, durable)?;
     is_listed(name, disk, durable, "\"kafka-transactions\"", |frame| frame.transaction().is_some())
@@ -38,6 +39,16 @@ pub(crate) fn access_is_listed(name: &str, disk: &SimDisk, durable: Layer) -> Ch
         && StoredLog::new(Layer::Cache, layout::KAFKA_ACCESS).has_frame(disk, |_| true)
     {
         return broken("P1", format!("{name} has ACLs or credentials, and does not list \"kafka-access\""));
+    }
+    Ok(())
+}
+
+/// The same for schedules. An older release would serve, and publish no run.
+pub(crate) fn schedules_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
+    if !lists(disk, durable, "\"schedules\"")
+        && StoredLog::new(Layer::Cache, layout::SCHEDULES).has_frame(disk, |_| true)
+    {
+        return broken("P1", format!("{name} has schedules, and does not list \"schedules\""));
     }
     Ok(())
 }

@@ -57,6 +57,7 @@ mod refusals;
 mod relayed;
 pub(crate) mod removal;
 pub(crate) mod requests;
+pub(crate) mod schedules;
 pub(crate) mod set_aside;
 mod shares;
 pub(crate) mod space;

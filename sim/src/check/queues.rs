@@ -134,7 +134,7 @@ pub(super) fn count_deliveries(
             return wrong(format!("and {least} to {most} would be right"));
         }
         // A restart does not use up the last delivery, and its repetition can be released.
-        if is_kept && least > limit && !(before.was_released && count == least) {
+        if is_kept && least > limit && !(before.released > 0 && count == least) {
             return wrong(format!("over its limit of {limit}"));
         }
         if count >= limit && jobs.len() > 1 {
@@ -144,8 +144,9 @@ pub(super) fn count_deliveries(
             history.count("last deliveries");
         }
         let durable_limit = delivery_limit(history, job, disk, Layer::Platter);
-        let deliveries =
-            Deliveries { replies: before.replies + 1, count, answered, durable_limit, was_released: false };
+        // A release that was sent after the request can have taken this delivery back.
+        let (count, released) = if before.released > sent.moment { (count - 1, before.released) } else { (count, 0) };
+        let deliveries = Deliveries { replies: before.replies + 1, count, answered, durable_limit, released };
         history.logs[log].deliveries.insert((queue, offset), deliveries);
     }
     Ok(())

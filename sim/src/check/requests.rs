@@ -241,9 +241,8 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
                 LogOp::Queue(queue, QueueOp::Fail { offset, .. }) => _ = known.leases.remove(&(queue, offset)),
                 LogOp::Queue(queue, QueueOp::Release { offset }) => {
                     known.leases.remove(&(queue, offset));
-                    if let Some(deliveries) = known.deliveries.get_mut(&(queue, offset)) {
-                        (deliveries.count, deliveries.was_released) = (deliveries.count.saturating_sub(1), true);
-                    }
+                    let deliveries = known.deliveries.entry((queue, offset)).or_default();
+                    (deliveries.count, deliveries.released) = (deliveries.count.saturating_sub(1), moment);
                 }
                 LogOp::Queue(queue, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => {
                     known.leases.retain(|(of, _), _| *of != queue);

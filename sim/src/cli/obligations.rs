@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 /// P17 is no obligation within a run: `run --twice` checks it.
 fn promises() -> impl Iterator<Item = String> {
-    (1..=26).filter(|number| *number != 17).map(|number| format!("P{number}"))
+    (1..=28).filter(|number| *number != 17).map(|number| format!("P{number}"))
 }
 
 pub(super) fn print(obligations: &Obligations) {

@@ -25,6 +25,7 @@ impl World {
         self.recover_fully()?;
         self.disconnect_all();
         self.machine.now.wall_ms = self.machine.now.wall_ms.max(self.history.wall_max_ms);
+        self.history.timetable.begins_anew(self.machine.now.wall_ms, self.machine.now.wall_ms);
         let has_spare = self.plan.directories > 2 && self.copies.needed < self.plan.directories as u64;
         if has_spare && self.plan.needed != Needed::Number(1) && self.dice.percent("a copy stays broken", 40) {
             self.break_copy(self.plan.directories - 1);
@@ -37,6 +38,7 @@ impl World {
                 })?;
             }
         }
+        self.schedule_catches_up()?;
         self.provisioning_resumes()?;
         self.consumers_resume()?;
         self.lift_limits()?;

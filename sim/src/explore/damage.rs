@@ -24,6 +24,7 @@ enum DamageTarget {
     Segment,
     KafkaCommits,
     KafkaAccess,
+    Schedules,
     GroupOffset,
     Journal(Queue),
     SettingsOfCommits,
@@ -125,6 +126,9 @@ impl World {
                     }
                 }
                 self.history.may_lose_outcomes(|history, number| !history.kafka.all[number].has_all_markers);
+            }
+            DamageTarget::Schedules => {
+                (self.history.timetable.is_damaged, self.history.timetable.is_paused) = (true, None)
             }
             DamageTarget::GroupOffset => {
                 self.history.excuses.waive("P5", Excuse::DestroyedRecord, 1);
@@ -275,8 +279,9 @@ impl World {
         ];
         let queues = Queue::ALL.into_iter().filter(|queue| *queue != Queue::Shared || self.history.has_share_members);
         let access = vec![DamageTarget::KafkaAccess; if self.history.access.is_used { 8 } else { 0 }];
-        self.dice
-            .pick("file", &[&usual[..], &rare, &Vec::from_iter(queues.map(DamageTarget::Journal)), &access].concat())
+        let schedules = vec![DamageTarget::Schedules; if self.history.timetable.is_used { 8 } else { 0 }];
+        let journals = Vec::from_iter(queues.map(DamageTarget::Journal));
+        self.dice.pick("file", &[&usual[..], &rare, &journals, &access, &schedules].concat())
     }
 
     /// Flips one bit, or two in different bytes of one frame or file. `None`: the primary has no such file.
@@ -292,6 +297,7 @@ impl World {
             DamageTarget::Segment => segment(&known.folder())?,
             DamageTarget::KafkaCommits => segment(layout::KAFKA_COMMITS)?,
             DamageTarget::KafkaAccess => segment(layout::KAFKA_ACCESS)?,
+            DamageTarget::Schedules => segment(layout::SCHEDULES)?,
             DamageTarget::Journal(queue) => segment(&layout::queue(&known.folder(), &queue.escaped()))?,
             DamageTarget::GroupOffset => layout::group_offset(&known.dir(), Group::Ordered.name()),
             DamageTarget::SettingsOfTopic => layout::log_toml(&known.dir()),

@@ -259,6 +259,9 @@ impl World {
     /// See `check/format.rs`.
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
         let has_transactions = !self.history.kafka.all.is_empty();
+        if self.has_schedule && place != self.machine.store_id() && self.damaged_format().is_none() {
+            format::schedules_are_listed(&self.machine.name_of(place), self.machine.disk(place), Layer::Platter)?;
+        }
         if (self.history.has_compression
             || has_transactions
             || self.history.access.is_used

@@ -12,6 +12,7 @@
 //! | two machines that look after each other | `pair.rs`, `partner.rs` |
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
 //! | ACLs, SCRAM users, a reader of `__consumer_offsets` | `provisioning.rs`, `administrators.rs`, `monitor.rs` |
+//! | limits of queues, schedules, priorities | `limits.rs`, `recurring.rs`, `priorities.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
 //! | how some runs end | `review.rs`, `pressure.rs`, `detection.rs` |
@@ -42,8 +43,10 @@ mod pair;
 mod partner;
 mod plan;
 mod pressure;
+mod priorities;
 mod process;
 mod provisioning;
+mod recurring;
 mod resident;
 mod review;
 mod schedule;

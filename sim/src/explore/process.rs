@@ -2,6 +2,7 @@
 
 use super::coverage::Phase;
 use super::state::{EarlyEnd, Flow, ProcessState, World, fail};
+use crate::check::schedules;
 use crate::check::survival::{self, DroppedMessage, Survival};
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
@@ -233,6 +234,9 @@ impl World {
                 let slow_until_ns = self.process.slow_until_ns.remove(field(&report, "directory"));
                 self.process.is_hindered |= slow_until_ns.is_some_and(|until_ns| self.now_ns() <= until_ns);
             }
+            if report.name == "READY" {
+                self.history.timetable.begins_anew(self.machine.now.wall_ms, self.machine.now.wall_ms);
+            }
             match report.name {
                 "READY" if self.havoc.is_some() => self.process.ready = Some(self.history.tick()),
                 "READY" => self.became_ready()?,
@@ -328,6 +332,7 @@ impl World {
             self.history.note_break();
         }
         let dropped = survival::started(&mut self.history, self.machine.disk(primary), survival)?;
+        schedules::started(&mut self.history, self.machine.disk(primary), survival.is_lossy())?;
         if survival.is_lossy() {
             self.clients_go_back(survival);
             if is_handover { self.members_may_rejoin() } else { self.members_must_rejoin() }

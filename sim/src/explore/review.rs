@@ -22,7 +22,8 @@ impl World {
         self.hung_job_times_out()?;
         self.promotion_is_durable()?;
         self.worker_is_spared()?;
-        self.limits_let_jobs_go_on()
+        self.limits_let_jobs_go_on()?;
+        self.review_schedules()
     }
 
     /// The topic `own` keeps everything, and the history does not know it.

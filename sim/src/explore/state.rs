@@ -81,6 +81,9 @@ pub(super) struct World {
     pub(super) has_right_clock: bool,
     /// It is set by months. Then ids don't expire, because the checkers know of no window.
     pub(super) has_wild_clock: bool,
+    /// See `recurring.rs` and `priorities.rs`.
+    pub(super) has_schedule: bool,
+    pub(super) has_priorities: bool,
     /// Nothing is drawn that interrupts a start.
     pub(super) is_calm: bool,
     /// The next start may be refused for damage.
@@ -255,6 +258,10 @@ impl World {
             let (concurrency, rate) = dice.pick("concurrency and rate", &[(2, 0), (0, 3), (1, 0), (0, 1), (3, 2)]);
             history.limits = Some(Limits { concurrency, rate });
         }
+        // Their topics would take room that the checkers of a total capacity don't know of.
+        let percent = if history.has_total_capacity { 0 } else { 15 };
+        let has_schedule = dice.percent_aside("a schedule runs", percent);
+        let has_priorities = dice.percent_aside("a topic has priorities", percent);
         history.xadd_replicated = config.xadd_replicated;
         let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
         machine.mutant = mutant.and_then(Mutant::of_copies);
@@ -278,6 +285,8 @@ impl World {
             has_page_cache: true,
             has_right_clock,
             has_wild_clock,
+            has_schedule,
+            has_priorities,
             is_calm: false,
             may_need_repair: false,
             havoc: None,

@@ -83,6 +83,8 @@ const INCIDENTS: &[Incident] = &[
     incident("a revocation before a fault", |it| it.plan.with(Feature::Users, 12), World::revocation_meets_fault),
     incident("a lag monitor", World::weight_of_monitor, World::monitor_reads),
     incident("a queue is limited", |it| if it.history.limits.is_some() { 25 } else { 0 }, World::limit_a_queue),
+    incident("a schedule is changed", World::weight_of_schedule, World::schedule_is_changed),
+    incident("jobs have priorities", |it| if it.has_priorities { 15 } else { 0 }, World::jobs_have_priorities),
 ];
 
 impl World {
@@ -283,6 +285,10 @@ impl World {
         self.strike(Hazard::Clock, format_args!("the clock is set by {by_ms} ms"));
         self.machine.now.wall_ms += by_ms;
         self.has_right_clock = false;
+        // The broker takes only a jump of over a minute for downtime.
+        if by_ms.abs() > 60_000 {
+            self.history.timetable.begins_anew(self.machine.now.wall_ms, self.machine.now.wall_ms);
+        }
         self.history.clock_went_back((-by_ms).max(0));
         self.history.wall_ms = self.machine.now.wall_ms;
         self.history.note_clock(self.machine.now.wall_ms);

@@ -98,8 +98,8 @@ pub(crate) struct Deliveries {
     pub(crate) answered: Moment,
     /// The `max-deliveries` that was on the platter then.
     pub(crate) durable_limit: Option<u64>,
-    /// The last one may have been taken back.
-    pub(crate) was_released: bool,
+    /// When a release was sent that may have taken the last one back. 0: none was.
+    pub(crate) released: Moment,
 }
 
 /// The consumer that relies on leader epochs.

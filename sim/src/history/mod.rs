@@ -8,6 +8,7 @@ mod fates;
 pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod register;
+pub(crate) mod timetable;
 pub(crate) mod transactions;
 
 use crate::excuse::Excuse;
@@ -88,6 +89,7 @@ pub(crate) struct History {
     pub(crate) clients_without_own_lease: &'static [usize],
     /// What some work queues get in this run.
     pub(crate) limits: Option<log::Limits>,
+    pub(crate) timetable: timetable::Timetable,
     /// The last moment at which the broker may have taken the disk for full.
     pub(crate) last_full: Option<Moment>,
     pub(crate) excuses: excuses::Excuses,

@@ -340,9 +340,10 @@ struct OfTopic {
     queues: u64,
     below_replicated: u64,
     keeps_everything: bool,
+    priorities: u32,
 }
 
-static TOPIC: [MetricRow<OfTopic>; 22] = [
+static TOPIC: [MetricRow<OfTopic>; 23] = [
     row("start_offset", Gauge, "Offset of the first message that is still there", |of| number(of.status.start)),
     row("durable_offset", Gauge, "All messages below this offset are durable", |of| {
         number(of.status.marks[Level::Durable])
@@ -373,6 +374,7 @@ static TOPIC: [MetricRow<OfTopic>; 22] = [
     row("keeps_everything", Gauge, "1 if neither retention nor compaction removes its messages, else 0", |of| {
         number(u64::from(of.keeps_everything))
     }),
+    row("priorities", Gauge, "How many priorities its topic has. 0: none", |of| number(of.priorities)),
     row("segments", Gauge, "Files that hold the messages", |of| number(of.status.segments)),
     row("groups", Gauge, "Ordered groups", |of| number(of.status.groups)),
     row("queues", Gauge, "Work queues", |of| number(of.queues)),
@@ -546,6 +548,7 @@ impl MetricCollector {
             queues: queues.len() as u64,
             below_replicated: partition.publishes_below_replicated(),
             keeps_everything: partition.log().has_no_retention() && partition.compaction().is_none(),
+            priorities: partition.priority().map_or(0, |_| partition.count()),
         };
         self.add(&TOPIC_SCOPE, &[name], &TOPIC, &whole);
         let (log, (groups, left_out)) = (partition.log(), partition.measured_groups(cx));

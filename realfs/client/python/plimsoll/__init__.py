@@ -27,6 +27,7 @@ from ._jobs import DoneJob, JobStep, Pending, Waiting
 from ._kafka_transactions import KafkaTransaction, KafkaTransactionPartition
 from ._position import Position
 from ._protocol import Gap, Level, Message, Publication, Published
+from ._schedules import Schedule
 from ._slot import should_stop
 from ._transaction import Committed, Transaction
 from ._worker import AsyncWorker, Worker
@@ -55,6 +56,7 @@ __all__ = [
     "Published",
     "Refused",
     "Reject",
+    "Schedule",
     "Transaction",
     "Unpublished",
     "Waiting",

@@ -45,6 +45,10 @@ def integer(argument: str, value: Any, lowest: int = 0, highest: int = 2**64 - 1
     return number
 
 
+def priority(value: object) -> int:
+    return integer("priority", value, 0, 2**32 - 1)
+
+
 def seconds(argument: str, value: object) -> float:
     if not isinstance(value, (int, float)):
         raise TypeError(wrong(argument, "a number of seconds", value))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from datetime import datetime
+from datetime import datetime, tzinfo
 from types import TracebackType
 from typing import TypeVar
 
@@ -11,6 +11,7 @@ from . import _job_ids as job_ids
 from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
+from . import _schedules as schedules
 from ._base import BaseClient
 from ._jobs import DoneJob, Job, JobName, JobStep, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
@@ -18,6 +19,7 @@ from ._outcomes import AsyncOutcomes
 from ._position import Location, Position
 from ._protocol import Delay, Gap, Headers, Id, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
 from ._requests import Lease, Offsets, Setting
+from ._schedules import Overlap, Schedule
 from ._steps import Steps
 from ._transaction import Committed, Transaction, commit
 from ._transports import TaskDriver
@@ -69,9 +71,11 @@ class AsyncClient(BaseClient[TaskDriver]):
         id: Id | None = None,
         delay: Delay | None = None,
         at: datetime | None = None,
+        priority: int = 0,
     ) -> Published:
         """As `Client.publish`."""
-        return await self._ask(publish(topic, level, Publication(value, key, headers, sent_ms, delay, at), id))
+        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
+        return await self._ask(publish(topic, level, message, id))
 
     async def publish_batch(
         self,
@@ -345,6 +349,45 @@ class AsyncClient(BaseClient[TaskDriver]):
     async def queues(self, topic: str | None = None) -> list[dict[str, str]]:
         """The work queues of a topic, with an entry for each partition."""
         return await self._ask(requests.queues(topic))
+
+    async def set_schedule(
+        self,
+        name: str,
+        value: Text = b"",
+        *,
+        cron: str,
+        topic: str | None = None,
+        zone: str | tzinfo = "UTC",
+        overlap: Overlap = "allow",
+        priority: int = 0,
+        key: Text | None = None,
+        headers: Headers = (),
+    ) -> Schedule:
+        """As `Client.set_schedule`."""
+        request = schedules.define(
+            topic, name, value, cron=cron, zone=zone, overlap=overlap, priority=priority, key=key, headers=headers
+        )
+        return (await self._ask(request))[0]
+
+    async def schedules(self, topic: str | None = None) -> list[Schedule]:
+        """The schedules of a topic, or with `None` of all that the user may see, sorted by topic and name."""
+        return await self._driver.run(schedules.listed(self._engine, topic))
+
+    async def pause_schedule(self, name: str, *, topic: str | None = None) -> Schedule:
+        """Stops the runs of a schedule."""
+        return (await self._ask(schedules.pause(topic, name)))[0]
+
+    async def resume_schedule(self, name: str, *, topic: str | None = None) -> Schedule:
+        """Lets a schedule run again, from now on."""
+        return (await self._ask(schedules.resume(topic, name)))[0]
+
+    async def run_schedule(self, name: str, *, topic: str | None = None) -> Published:
+        """Publishes the job of a schedule now, even if it is paused. Its times stay as they are."""
+        return await self._ask(schedules.run(topic, name))
+
+    async def delete_schedule(self, name: str, *, topic: str | None = None) -> Schedule:
+        """Deletes a schedule, and returns what it was. Its jobs stay."""
+        return (await self._ask(schedules.delete(topic, name)))[0]
 
     async def kafka_transactions(self) -> list[KafkaTransaction]:
         """The open transactions of Kafka's producers that the user may see, sorted by id."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from datetime import datetime
+from datetime import datetime, tzinfo
 from types import TracebackType
 from typing import TypeVar
 
@@ -11,6 +11,7 @@ from . import _job_ids as job_ids
 from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
+from . import _schedules as schedules
 from ._base import BaseClient
 from ._jobs import DoneJob, Job, JobName, JobStep, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
@@ -18,6 +19,7 @@ from ._outcomes import Outcomes
 from ._position import Location, Position
 from ._protocol import Delay, Gap, Headers, Id, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
 from ._requests import Lease, Offsets, Setting
+from ._schedules import Overlap, Schedule
 from ._sockets import ThreadDriver
 from ._steps import Steps
 from ._transaction import Committed, Transaction, commit
@@ -106,11 +108,13 @@ class Client(BaseClient[ThreadDriver]):
         id: Id | None = None,
         delay: Delay | None = None,
         at: datetime | None = None,
+        priority: int = 0,
     ) -> Published:
         """Publishes a message, and returns when it has reached the level. A publish with the same `id` is stored only once: a text, or the
         number of the producer and that of the publish. It is repeated when the connection is lost. See `Published.duplicate` and `.degraded`.
 
         A work queue delivers the message after `delay`, in seconds or as a timedelta, or `at` a datetime with a time zone.
+        In a topic with priorities, it delivers the highest `priority` first.
 
         The value, or the value of a header, can be `plimsoll.NULL`. Consumers get `b""`, and can tell the difference
         by `Message.is_null` and `Message.null_headers`.
@@ -118,7 +122,8 @@ class Client(BaseClient[ThreadDriver]):
         `duplicate` is also true if this call stored the message, lost the reply, and repeated the publish. It is None
         if the broker is too old to tell.
         """
-        return self._ask(publish(topic, level, Publication(value, key, headers, sent_ms, delay, at), id))
+        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
+        return self._ask(publish(topic, level, message, id))
 
     def publish_batch(
         self,
@@ -449,6 +454,49 @@ class Client(BaseClient[ThreadDriver]):
     def queues(self, topic: str | None = None) -> list[dict[str, str]]:
         """The work queues of a topic, with an entry for each partition."""
         return self._ask(requests.queues(topic))
+
+    def set_schedule(
+        self,
+        name: str,
+        value: Text = b"",
+        *,
+        cron: str,
+        topic: str | None = None,
+        zone: str | tzinfo = "UTC",
+        overlap: Overlap = "allow",
+        priority: int = 0,
+        key: Text | None = None,
+        headers: Headers = (),
+    ) -> Schedule:
+        """Creates or replaces a schedule, which publishes `value` at the times of a cron pattern such as "0 3 * * *".
+
+        Setting the same again changes nothing, so a program can call this at each start. A paused schedule stays
+        paused. With `overlap="skip"`, a run is left out while a work queue has not finished the previous one.
+        """
+        request = schedules.define(
+            topic, name, value, cron=cron, zone=zone, overlap=overlap, priority=priority, key=key, headers=headers
+        )
+        return self._ask(request)[0]
+
+    def schedules(self, topic: str | None = None) -> list[Schedule]:
+        """The schedules of a topic, or with `None` of all that the user may see, sorted by topic and name."""
+        return self._driver.run(schedules.listed(self._engine, topic))
+
+    def pause_schedule(self, name: str, *, topic: str | None = None) -> Schedule:
+        """Stops the runs of a schedule."""
+        return self._ask(schedules.pause(topic, name))[0]
+
+    def resume_schedule(self, name: str, *, topic: str | None = None) -> Schedule:
+        """Lets a schedule run again, from now on."""
+        return self._ask(schedules.resume(topic, name))[0]
+
+    def run_schedule(self, name: str, *, topic: str | None = None) -> Published:
+        """Publishes the job of a schedule now, even if it is paused. Its times stay as they are."""
+        return self._ask(schedules.run(topic, name))
+
+    def delete_schedule(self, name: str, *, topic: str | None = None) -> Schedule:
+        """Deletes a schedule, and returns what it was. Its jobs stay."""
+        return self._ask(schedules.delete(topic, name))[0]
 
     def kafka_transactions(self) -> list[KafkaTransaction]:
         """The open transactions of Kafka's producers that the user may see, sorted by id."""

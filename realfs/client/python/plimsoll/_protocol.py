@@ -74,6 +74,8 @@ class Publication:
     """A work queue delivers it at this time, which needs a time zone."""
     id: Id | None = None
     """For `publish_all`. A batch has one id for all of its messages."""
+    priority: int = 0
+    """In a topic with priorities, work queues deliver the highest first. The messages of a batch have the same."""
 
 
 @dataclass(frozen=True)
@@ -216,7 +218,7 @@ def topic_name(topic: str | None) -> str:
     return "default" if topic is None else check.name("topic", check.formatted(topic))
 
 
-def _line(verb: str, topic: str | None, words: Sequence[object]) -> bytes:
+def request_line(verb: str, topic: str | None, words: Sequence[object]) -> bytes:
     """The caller has checked the words."""
     parts = [verb, *([f"@{check.escaped(topic_name(topic))}"] if topic is not None else []), *map(str, words)]
     return " ".join(parts).encode() + b"\n"
@@ -240,7 +242,7 @@ def ask(verb: str, topic: str | None, words: Sequence[object], start: str, read:
         line = yield from buffer.line()
         return read(reply_after(line, start))
 
-    return Request(_line(verb, topic, words), reply)
+    return Request(request_line(verb, topic, words), reply)
 
 
 def fields(text: str) -> dict[str, str]:
@@ -260,7 +262,7 @@ def ask_list(verb: str, topic: str | None, words: Sequence[object], start: str, 
                 return found
             found.append(read(reply_after(line, start)))
 
-    return Request(_line(verb, topic, words), reply)
+    return Request(request_line(verb, topic, words), reply)
 
 
 def ask_messages(verb: str, topic: str | None, words: Sequence[object], wait_ms: int) -> Request[list[Message | Gap]]:
@@ -285,7 +287,7 @@ def ask_messages(verb: str, topic: str | None, words: Sequence[object], wait_ms:
             value = yield from buffer.take(int(words[1]))
             found.append(_message(log, int(words[0]), value, words[2:]))
 
-    return Request(_line(verb, topic, words), reply, wait_ms)
+    return Request(request_line(verb, topic, words), reply, wait_ms)
 
 
 def _only_log(topic: str) -> Log:
@@ -347,7 +349,8 @@ def publish(topic: str | None, level: Level, message: Publication | Value, id: I
         if id is not None:
             raise ValueError("a message has an id of its own, and publish_all has a producer; give only one of them")
         id = own
-    return _publish("PUBN", topic, as_level(level), [len(value), *attributes, *id_words(id)], value, id is not None)
+    words = [len(value), *attributes, *id_words(id), *_priority_words([message])]
+    return _publish("PUBN", topic, as_level(level), words, value, id is not None)
 
 
 def publish_batch(topic: str | None, level: Level, messages: Sequence[Publication | Value], id: Id | None) -> Request[Published]:
@@ -359,8 +362,16 @@ def publish_batch(topic: str | None, level: Level, messages: Sequence[Publicatio
     for attributes, value in map(_encode, messages):
         for part in (" ".join(attributes).encode(), value):
             body += len(part).to_bytes(4, "big") + part
-    words = [len(messages), len(body), *id_words(id), "META"]
+    words = [len(messages), len(body), *id_words(id), *_priority_words(messages), "META"]
     return _publish("PUBB", topic, as_level(level), words, bytes(body), id is not None)
+
+
+def _priority_words(messages: Sequence[Publication | Value]) -> list[str]:
+    """An older broker knows no priorities, and the lowest needs no word."""
+    priorities = {check.priority(it.priority) if isinstance(it, Publication) else 0 for it in messages}
+    if len(priorities) > 1:
+        raise ValueError("the messages of a batch have one priority; use a Transaction for several")
+    return [f"priority={priority}" for priority in priorities if priority]
 
 
 def _own_id(message: Publication | Value) -> Id | None:
@@ -376,11 +387,11 @@ def id_words(id: Id | None) -> list[str]:
 
 
 def _publish(verb: str, topic: str | None, level: Level, words: Sequence[object], body: bytes, has_id: bool) -> Request[Published]:
-    data = _line(verb, topic, [level.name, *words]) + body + b"\n"
-    return Request(data, partial(_published, level, has_id), level=level, has_id=has_id)
+    data = request_line(verb, topic, [level.name, *words]) + body + b"\n"
+    return Request(data, partial(read_published, level, has_id), level=level, has_id=has_id)
 
 
-def _published(asked: Level, has_id: bool, buffer: Buffer) -> Generator[None, None, Published]:
+def read_published(asked: Level, has_id: bool, buffer: Buffer) -> Generator[None, None, Published]:
     text = reply_after((yield from buffer.line()), "OK ")
     offset, level = number_and_level(text)
     duplicate = "duplicate=yes" in text.split(" ") if buffer.marks_duplicates or not has_id else None

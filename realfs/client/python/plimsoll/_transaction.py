@@ -55,10 +55,12 @@ class Transaction:
         sent_ms: int | None = None,
         delay: Delay | None = None,
         at: datetime | None = None,
+        priority: int = 0,
     ) -> Transaction:
         """Publishes a message. With `Client(partitions=True)`, its key chooses the partition."""
         id = None if self._has_publish else self._id
-        self._parts.append(publish(topic, Level.DURABLE, Publication(value, key, headers, sent_ms, delay, at), id))
+        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
+        self._parts.append(publish(topic, Level.DURABLE, message, id))
         self._has_publish = True
         return self
 

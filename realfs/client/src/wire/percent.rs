@@ -6,7 +6,7 @@ use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_encode};
 const ESCAPED: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'=');
 
 /// Appends `bytes` to `out`. Printable ASCII stays as it is, except `%` and `=`. Every other byte becomes `%` and two hex digits.
-pub(super) fn encode(out: &mut Vec<u8>, bytes: &[u8]) {
+pub(crate) fn encode(out: &mut Vec<u8>, bytes: &[u8]) {
     for part in percent_encode(bytes, ESCAPED) {
         out.extend_from_slice(part.as_bytes());
     }
@@ -19,7 +19,7 @@ pub(crate) fn encode_name(out: &mut Vec<u8>, name: &str) {
 }
 
 /// The bytes that [`encode`] was given. `None` where a `%` is not followed by two hex digits.
-pub(super) fn decode(text: &[u8]) -> Option<Vec<u8>> {
+pub(crate) fn decode(text: &[u8]) -> Option<Vec<u8>> {
     let mut bytes = Vec::with_capacity(text.len());
     bytes.extend(percent_decode(text));
     // The library copies a `%` that starts no escape. Each real escape is two bytes longer than its byte.

@@ -63,6 +63,8 @@ pub struct Job<'a> {
     /// For `plimsoll import`: the text of the id that the message had in its first topic.
     #[doc(hidden)]
     pub earlier_id: Option<&'a str>,
+    /// In a topic with the setting `priorities`, work queues deliver the jobs of the highest first. The lowest is 0.
+    pub priority: u32,
 }
 
 impl<'a> Job<'a> {
@@ -89,6 +91,11 @@ impl<'a> Job<'a> {
     /// The same for this time.
     pub fn at(self, time: SystemTime) -> Job<'a> {
         Job { due: Due::At(time), ..self }
+    }
+
+    /// The same with a priority.
+    pub fn priority(self, priority: u32) -> Job<'a> {
+        Job { priority, ..self }
     }
 
     pub(crate) fn has_id(&self) -> bool {
@@ -134,6 +141,7 @@ pub fn encode_job_with_nulls(
         percent::encode(out, text.as_bytes());
     }
     append_due(out, job.due);
+    append_priority(out, job.priority);
     nulls.append(out);
     out.push(b'\n');
     out.extend_from_slice(job.message.value);
@@ -151,6 +159,13 @@ fn append_due(out: &mut Vec<u8>, due: Due) {
             let since = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
             append_word(out, format!("at={}", ms(since)).as_bytes());
         }
+    }
+}
+
+/// An older broker knows no priorities, and the lowest needs no word.
+fn append_priority(out: &mut Vec<u8>, priority: u32) {
+    if priority > 0 {
+        append_word(out, format!("priority={priority}").as_bytes());
     }
 }
 
@@ -312,7 +327,8 @@ pub fn encode_batch(
     count: u32,
     body: &[u8],
 ) -> Result<(), Error> {
-    append_batch(out, topic, level, id.map(Id::Numbers), (count, body), false)
+    let head = BatchHead { id: id.map(Id::Numbers), count, priority: 0, has_attributes: false };
+    append_batch(out, topic, level, head, body)
 }
 
 /// Appends the request that publishes these messages as one batch. Their keys, times and headers are stored with them. The id is that of
@@ -349,7 +365,7 @@ pub fn encode_publish_batch_with_nulls(
 /// As [`encode_publish_batch_with_nulls`], for jobs. Each has its own time.
 ///
 /// # Errors
-/// As [`encode_publish_batch`], and where the id is empty.
+/// As [`encode_publish_batch`], and where the id is empty or the priorities differ.
 pub fn encode_job_batch(
     out: &mut Vec<u8>,
     topic: Option<&str>,
@@ -364,6 +380,10 @@ pub fn encode_job_batch(
     }
     if id == Some(Id::Text("")) {
         return Err(Error::Request("an id can't be empty".into()));
+    }
+    let priority = jobs.first().map_or(0, |job| job.priority);
+    if jobs.iter().any(|job| job.priority != priority) {
+        return Err(Error::Request("the jobs of a batch have one priority; use a transaction for several".into()));
     }
     let has_attributes = nulls.iter().any(|nulls| !nulls.is_empty())
         || jobs.iter().any(|Job { message, due, .. }| {
@@ -380,22 +400,30 @@ pub fn encode_job_batch(
         }
         append_to_batch(&mut body, job.message.value);
     }
-    append_batch(out, topic, level, id, (count, &body), has_attributes)
+    append_batch(out, topic, level, BatchHead { id, count, priority, has_attributes }, &body)
 }
 
-fn append_batch(
+/// What the request line says of a batch.
+pub(crate) struct BatchHead<'a> {
+    pub(crate) id: Option<Id<'a>>,
+    pub(crate) count: u32,
+    pub(crate) priority: u32,
+    pub(crate) has_attributes: bool,
+}
+
+pub(crate) fn append_batch(
     out: &mut Vec<u8>,
     topic: Option<&str>,
     level: Level,
-    id: Option<Id<'_>>,
-    (count, body): (u32, &[u8]),
-    has_attributes: bool,
+    BatchHead { id, count, priority, has_attributes }: BatchHead<'_>,
+    body: &[u8],
 ) -> Result<(), Error> {
     begin(out, "PUBB", topic)?;
     append_word(out, level.as_str().as_bytes());
     append_number(out, u64::from(count));
     append_number(out, body.len() as u64);
     append_id(out, id);
+    append_priority(out, priority);
     if has_attributes {
         append_word(out, b"META");
     }

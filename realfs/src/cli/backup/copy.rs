@@ -69,7 +69,7 @@ pub(crate) fn held_in(data: &Path) -> Result<DirectoryContents, Failure> {
         let dir = layout::topic(&name.to_string_lossy());
         let path = data.join(layout::watermark(&dir));
         let slot = fs::read(path).ok().and_then(|bytes| Watermark::read(&bytes).current());
-        if let Some(slot) = slot.filter(|_| name != layout::COMMIT_LOG && !layout::is_hidden(name)) {
+        if let Some(slot) = slot.filter(|_| name != layout::COMMIT_LOG && !layout::is_hidden(&name.to_string_lossy())) {
             let recorded = records.frames_of(&slot.log_id).last().map_or(0, |frame| frame.offset + frame.count);
             let file = fs::read(data.join(layout::log_toml(&dir))).unwrap_or_default();
             let toml = TopicToml::parse(&file).unwrap_or_default();

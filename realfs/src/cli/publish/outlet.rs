@@ -3,7 +3,7 @@
 
 use super::super::positions::Ranges;
 use super::{Args, later};
-use plimsoll_client::wire::{encode_job, encode_publish_batch};
+use plimsoll_client::wire::{Id, encode_job, encode_job_batch};
 use plimsoll_client::{Client, Error, Job, Publication, Publisher, Summary};
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -36,7 +36,7 @@ impl<'a> Outlet<'a> {
         }
         Outlet {
             args,
-            publisher: publisher.with_receipts(),
+            publisher: publisher.with_priority(args.priority).with_receipts(),
             batch_bytes_max,
             gathered: Vec::new(),
             values: Vec::new(),
@@ -61,7 +61,8 @@ impl<'a> Outlet<'a> {
         self.publisher.label(label);
         let Some(id) = &args.id else { return self.publisher.push(message) };
         let mut request = Vec::new();
-        encode_job(&mut request, args.topic.as_deref(), args.level.level(), &Job::from(*message).id(id))?;
+        let job = Job::from(*message).id(id).priority(args.priority);
+        encode_job(&mut request, args.topic.as_deref(), args.level.level(), &job)?;
         self.publisher.push_encoded(&request, NonZeroU32::MIN)
     }
 
@@ -101,13 +102,14 @@ impl<'a> Outlet<'a> {
         let Some(count) = NonZeroU32::new(self.values.len() as u32) else { return Ok(()) };
         let (args, template) = (self.args, self.args.template());
         let id = args.producer.map(|producer| match u32::try_from(self.sequence) {
-            Ok(sequence) => Ok((producer, sequence)),
+            Ok(sequence) => Ok(Id::Numbers((producer, sequence))),
             Err(_) => Err(Error::Request(format!("producer {producer} has used all its numbers"))),
         });
         let values = self.values.iter().map(|range| &self.gathered[range.clone()]);
-        let messages: Vec<Publication> = values.map(|value| Publication { value, ..template }).collect();
+        let jobs =
+            Vec::from_iter(values.map(|value| Job::from(Publication { value, ..template }).priority(args.priority)));
         let mut request = Vec::new();
-        encode_publish_batch(&mut request, args.topic.as_deref(), args.level.level(), id.transpose()?, &messages)?;
+        encode_job_batch(&mut request, args.topic.as_deref(), args.level.level(), id.transpose()?, &jobs, &[])?;
         self.publisher.label(self.label);
         self.publisher.push_encoded(&request, count)?;
         self.batch_sizes.insert(self.label, count.get().into());

@@ -104,7 +104,7 @@ impl Call {
     }
 
     /// As [`Call::query`], but these parameters are texts, also if they have only digits.
-    fn query_with_texts<T: DeserializeOwned>(&self, texts: &[&str]) -> Result<T, Refusal> {
+    pub(super) fn query_with_texts<T: DeserializeOwned>(&self, texts: &[&str]) -> Result<T, Refusal> {
         let mut parameters = Map::new();
         for (name, value) in self.parameters.iter().filter(|(name, _)| name != "partitions") {
             // The sign of `+5` is decoded as a space.

@@ -5,6 +5,7 @@ use super::position::Position;
 use crate::http::body::{INTEGER_MAX, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
 use plimsoll_client::SeekTo;
+use plimsoll_core::engine::settings::{SETTINGS, Setting};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 
@@ -24,6 +25,22 @@ impl<'de> Deserialize<'de> for Whole {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Whole, D::Error> {
         let number = optional_integer(deserializer)?.and_then(|number| u64::try_from(number).ok());
         number.map(Whole).ok_or_else(|| de::Error::custom("expected a whole number, 0 or more"))
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct Priority(pub(super) u32);
+
+const PRIORITY_MAX: u64 = SETTINGS[Setting::Priorities as usize].max - 1;
+
+schema!(Priority as "Priority", integer(0, PRIORITY_MAX as i64, "In a topic with priorities, work queues deliver the highest first"));
+
+impl<'de> Deserialize<'de> for Priority {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Priority, D::Error> {
+        match Whole::deserialize(deserializer)? {
+            Whole(priority @ ..=PRIORITY_MAX) => Ok(Priority(priority as u32)),
+            Whole(other) => Err(de::Error::custom(format!("a priority is at most {PRIORITY_MAX}, not {other}"))),
+        }
     }
 }
 

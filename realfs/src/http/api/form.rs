@@ -3,39 +3,11 @@
 use super::cursor::Cursor;
 use super::position::Position;
 use super::scope::Scope;
-use crate::json::Nulls;
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use crate::json::{Nulls, Shown};
 use plimsoll_client::{Batch, Delivered, Message};
 use serde::Serialize;
 use serde_json::value::RawValue;
-use std::borrow::Cow;
 use utoipa::ToSchema;
-
-/// Text, or bytes that are no UTF-8 text
-#[derive(Serialize, ToSchema)]
-#[serde(untagged)]
-#[schema(as = Bytes)]
-pub(super) enum Shown<'a> {
-    Text(Cow<'a, str>),
-    Encoded(#[schema(inline)] Encoded),
-}
-
-#[derive(Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Encoded {
-    base64: String,
-}
-
-impl<'a> Shown<'a> {
-    fn new(bytes: Cow<'a, [u8]>) -> Shown<'a> {
-        let text = match &bytes {
-            Cow::Borrowed(bytes) => str::from_utf8(bytes).map(Cow::Borrowed),
-            Cow::Owned(bytes) => str::from_utf8(bytes).map(|text| text.to_owned().into()),
-        };
-        text.map_or_else(|_| Shown::Encoded(Encoded { base64: STANDARD.encode(&bytes) }), Shown::Text)
-    }
-}
 
 /// A message that the broker has delivered
 #[derive(Serialize, ToSchema)]

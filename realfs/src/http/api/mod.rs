@@ -26,6 +26,7 @@ mod publish;
 mod queues;
 mod read;
 mod scheduled;
+mod schedules;
 mod scope;
 mod settings;
 mod topics;
@@ -37,6 +38,7 @@ pub(super) use deliver::Room;
 pub(super) use follow::Followers;
 pub(super) use pool::Pool;
 pub(super) use position::Targets;
+pub(super) use schedules::SetSchedule;
 pub(super) use scope::Scope;
 
 use super::Gateway;
@@ -93,6 +95,9 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(failed::list))
         .routes(routes!(failed::retry))
         .routes(routes!(failed::discard))
+        .routes(routes!(schedules::list))
+        .routes(routes!(schedules::show, schedules::set, schedules::alter, schedules::delete))
+        .routes(routes!(schedules::run))
         .routes(routes!(transaction::commit))
         .routes(routes!(kafka_transactions::list))
         .routes(routes!(kafka_transactions::abort))
@@ -116,6 +121,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
         scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
         jobs::DoneJobs, jobs::JobSteps, jobs::Promoted, jobs::Rejected,
+        schedules::ScheduleRun, schedules::Schedules,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
         kafka_transactions::AbortedKafkaTransaction, kafka_transactions::KafkaTransactions,
     ))

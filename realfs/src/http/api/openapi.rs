@@ -97,7 +97,9 @@ pub(super) fn complete(mut document: OpenApi) -> OpenApi {
             }
         }
     }
-    for (name, description) in [("topic", "The topic"), ("group", "The group"), ("queue", "The work queue")] {
+    for (name, description) in
+        [("topic", "The topic"), ("group", "The group"), ("queue", "The work queue"), ("schedule", "The schedule")]
+    {
         let parameter = ParameterBuilder::new()
             .name(name)
             .parameter_in(ParameterIn::Path)
@@ -109,8 +111,9 @@ pub(super) fn complete(mut document: OpenApi) -> OpenApi {
             item.parameters.get_or_insert_default().push(parameter.clone().into());
         }
     }
-    // A PUT needs no body. utoipa's way to say that, `Option<T>`, would also allow the body `null`, which is refused.
-    for put in document.paths.paths.values_mut().filter_map(|item| item.put.as_mut()) {
+    // A PUT of a topic or a queue needs no body. utoipa's way to say that, `Option<T>`, would also allow the body `null`, which is refused.
+    let paths = document.paths.paths.iter_mut().filter(|(path, _)| !path.ends_with("{schedule}"));
+    for put in paths.filter_map(|(_, item)| item.put.as_mut()) {
         if let Some(RefOr::T(body)) = &mut put.request_body {
             body.required = Some(Required::False);
         }

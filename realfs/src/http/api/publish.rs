@@ -2,7 +2,7 @@
 
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
-use super::fields::{TimeMs, nulls, present};
+use super::fields::{Priority, TimeMs, nulls, present};
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, schema};
 use super::position::Position;
@@ -84,6 +84,8 @@ struct ToPublish {
     #[serde(default, deserialize_with = "id")]
     #[schema(value_type = String, pattern = "^[0-9]{1,19}:[0-9]{1,9}$")]
     id: Option<(u64, u32)>,
+    #[serde(default)]
+    priority: Priority,
     #[schema(value_type = Vec<Message>, min_items = 1, required = false)]
     messages: Option<Vec<Object<Message>>>,
     // `Some(None)` is `null`: a value like any other, but beside `messages` it means that there is none.
@@ -206,13 +208,16 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u
     request_body = inline(Publish)
 )]
 pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
-    call.refuse_in_query(&["level", "strict", "id", "key", "delay_ms", "at_ms"])?;
+    call.refuse_in_query(&["level", "strict", "id", "priority", "key", "delay_ms", "at_ms"])?;
     let Object::<ToPublish>(request) = body::parse(&call.asked.body)?;
-    let ToPublish { level, strict, id, .. } = request;
+    let ToPublish { level, strict, id, priority, .. } = request;
     let is_batch = request.messages.is_some();
     let messages = request.into_messages()?;
     let path = |index| if is_batch { format!("messages[{index}].") } else { String::new() };
-    let jobs = messages.iter().enumerate().map(|(index, message)| message.job(|| path(index)));
+    let jobs = messages
+        .iter()
+        .enumerate()
+        .map(|(index, message)| message.job(|| path(index)).map(|job| job.priority(priority.0)));
     let (jobs, id) = (jobs.collect::<Result<Vec<_>, _>>()?, call.id(id));
     let (nulls, mut encoded): (Vec<_>, _) = (messages.iter().map(|it| it.nulls.for_client()).collect(), Vec::new());
     match jobs[..] {
@@ -222,8 +227,8 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
                 Some(Id::Text(text)) => one.id = Some(text),
                 None => {}
             }
-            match (one.id, one.due) {
-                (None, Due::Now) => {
+            match (one.id, one.due, one.priority) {
+                (None, Due::Now, 0) => {
                     encode_publish_with_nulls(&mut encoded, call.topic(), level.0, &one.message, &nulls[0])
                 }
                 _ => encode_job_with_nulls(&mut encoded, call.topic(), level.0, &one, &nulls[0]),

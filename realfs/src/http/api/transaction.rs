@@ -2,7 +2,7 @@
 
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
-use super::fields::{Consumer, Name, Offset, TimeMs, Whole, nulls, only_field, present};
+use super::fields::{Consumer, Name, Offset, Priority, TimeMs, Whole, nulls, only_field, present};
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, reference, schema};
 use super::position::{Position, Target, Targets};
@@ -84,6 +84,8 @@ pub(super) struct PublishPart {
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = AtMs)]
     at_ms: Option<AtMs>,
+    #[serde(default)]
+    priority: Priority,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -152,9 +154,19 @@ enum PartResult {
 impl Part {
     fn add_to(&self, transaction: &mut client::Transaction, index: usize) -> Result<(), Refusal> {
         match self {
-            Part::Publish(Object(PublishPart { topic, value, key, headers, nulls, sent_ms, delay_ms, at_ms })) => {
+            Part::Publish(Object(PublishPart {
+                topic,
+                value,
+                key,
+                headers,
+                nulls,
+                sent_ms,
+                delay_ms,
+                at_ms,
+                priority,
+            })) => {
                 let due = due(*delay_ms, *at_ms, || format!("parts[{index}].publish."))?;
-                let job = job(value, key.as_ref(), headers, *sent_ms, due);
+                let job = job(value, key.as_ref(), headers, *sent_ms, due).priority(priority.0);
                 transaction.enqueue_with_nulls(Some(&topic.0), &job, &nulls.for_client())
             }
             Part::Confirm(Object(ConfirmPart { topic, queue, positions, offsets })) => {
@@ -188,7 +200,7 @@ impl Part {
 /// Publish, acknowledge and confirm in several topics, all or nothing
 #[utoipa::path(post, path = "/v1/transactions", params(IdempotencyKey, ScopeQuery), request_body = ToCommit)]
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
-    call.refuse_in_query(&["level", "strict", "id", "delay_ms", "at_ms"])?;
+    call.refuse_in_query(&["level", "strict", "id", "priority", "delay_ms", "at_ms"])?;
     let Object(Transaction { consumer, level, strict, id, parts }) = body::parse(&call.asked.body)?;
     let mut transaction = match call.id(id) {
         Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),

@@ -111,6 +111,9 @@ export const jobs = (queue) => ({
   retrying: queue.delayed_messages + queue.damaged_messages,
 });
 
+/** Whether each of its partitions is a priority. @param {Topic | undefined} topic */
+export const hasPriorities = (topic) => (topic?.metrics.priorities ?? 0) > 0;
+
 /** The topic whose failed jobs this one holds, if it is still there. @param {string} name */
 export const sourceOf = (name) => (name.endsWith(DEAD) ? broker.topics.get(name.slice(0, -DEAD.length)) : undefined);
 

@@ -7,7 +7,7 @@ const PAGE = 20;
 const ANY_CASE = "ignore-case";
 
 /** @typedef {Record<string, string>} Filter What was entered into the form. */
-/** @typedef {Record<string, number>} Cursor For each log that is not finished, the offset at which it continues. */
+/** @typedef {Record<string, any>} Cursor Where a list continues: for messages, an offset for each unfinished log. */
 /** @template T @typedef {{rows: T[], next: Cursor | null, progress?: string}} Part */
 
 /**

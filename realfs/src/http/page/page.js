@@ -1,5 +1,5 @@
 // Asks for /console.json again and again, and shows the view that the address names: the overview, #queues,
-// #groups, #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>,
+// #schedules, #groups, #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>,
 // #group/<topic>/<name>, #job/<topic>/<name> or #kafka/<group>.
 // A list adds its search after a question mark.
 
@@ -12,6 +12,7 @@ import { jobView } from "./job.js";
 import { overview } from "./overview.js";
 import { queueView } from "./queue.js";
 import { queuesView } from "./queues.js";
+import { schedulesView } from "./schedules.js";
 import { topicView } from "./topic.js";
 import { transactionsView } from "./transactions.js";
 
@@ -35,6 +36,7 @@ function place() {
 /** @param {string[]} parts */
 function viewAt([kind, first, second, third]) {
   if (kind === "queues") return queuesView();
+  if (kind === "schedules") return schedulesView();
   if (kind === "groups") return groupsView();
   if (kind === "transactions") return transactionsView();
   if (kind === "kafka" && first) return kafkaGroupView(first);
@@ -54,7 +56,8 @@ function open() {
   const isAboutGroups = ["groups", "group", "kafka"].includes(parts[0]);
   byId("to-queues").ariaCurrent = String(isAboutQueues);
   byId("to-groups").ariaCurrent = String(isAboutGroups);
-  byId("to-topics").ariaCurrent = String(!isAboutQueues && !isAboutGroups);
+  byId("to-schedules").ariaCurrent = String(parts[0] === "schedules");
+  byId("to-topics").ariaCurrent = String(!isAboutQueues && !isAboutGroups && parts[0] !== "schedules");
   view = viewAt(parts);
   document.title = unturned([...parts.slice(1, 3).reverse(), "Plimsoll"].join(" – "));
   byId("main").replaceChildren(...view.nodes.filter((node) => node !== null));

@@ -16,6 +16,8 @@ const GRACE_SECONDS = 10;
 const TRANSACTION_SECONDS = 30;
 /** A topic that keeps so many finished jobs, or so many bytes of them, is told how to lose them. */
 const FINISHED_JOBS = 10_000, FINISHED_BYTES = 100 << 20;
+/** To leave out a run now and then is what a schedule with overlap=skip is for. */
+const SKIPPED_RUNS = 3;
 const SHOWN = 6;
 
 /** What is refused for each of the broker's limits, and what helps. @type {Record<string, string>} */
@@ -78,6 +80,20 @@ function* ofBroker() {
   for (const text of broker.status.console.errors) yield { level: "warn", what: "Not shown", where, size, text };
   if (list?.left_out) {
     yield { level: "warn", what: "Not shown", where, size, text: `${count(list.left_out)} topics, groups and queues are too many to measure. They are missing on this page.` };
+  }
+}
+
+/** @returns {Generator<Problem>} */
+function* ofSchedules() {
+  if (broker.status.schedules?.damaged) {
+    const text = "They can't be read, so none runs: see plimsoll repair.";
+    yield { level: "bad", what: "Damaged", where: "The schedules", size: Infinity, text };
+  }
+  for (const { topic, schedule, late_seconds: late, skipped_runs: skipped } of broker.status.schedule) {
+    const about = { where: `${topic} / ${schedule}`, href: `#schedules?${new URLSearchParams({ text: schedule })}` };
+    const text = `${many(skipped, "run was", "runs were")} left out, because its last job is unfinished.`;
+    if (late) yield { ...about, level: "bad", what: "Late run", size: late, text: `It has waited for ${duration(late)}.` };
+    else if (skipped >= SKIPPED_RUNS) yield { ...about, level: "warn", what: "Skipped runs", size: skipped, text };
   }
 }
 
@@ -190,6 +206,7 @@ export const problemsOf = (topic) => [
 
 export const allProblems = () => [
   ...ofBroker(),
+  ...ofSchedules(),
   ...[...broker.topics.values()].flatMap((topic) => [...ofTopic(topic)]),
   ...broker.groups.flatMap(problemsOfGroup),
   ...broker.transactions.flatMap(problemsOfTransaction),

@@ -1,6 +1,7 @@
 // The form that publishes a test message.
 
 import { api, sentence } from "./api.js";
+import { hasPriorities } from "./broker.js";
 import { button, choice, el, entered, field, form, toast } from "./dom.js";
 import { count, position } from "./format.js";
 
@@ -11,10 +12,11 @@ export function publisher(topic) {
   const tombstone = el("input", {
     type: "checkbox", name: "tombstone", onchange: () => { value.disabled = tombstone.checked; },
   });
-  const partitions = [["", "by key"], ...topic.partitions.map(({ log, index }) => [log, String(index)])];
+  const logs = topic.partitions.map(({ log, index }) => [log, String(index)]);
+  const place = hasPriorities(topic) ? choice("Priority", "log", logs) : choice("To partition", "log", [["", "by key"], ...logs]);
   const fields = form(publish,
     el("label", { class: "full" }, "Message", value), headers, field("Key, if it has one", "key"),
-    topic.isPartitioned ? choice("To partition", "log", partitions) : null,
+    topic.isPartitioned ? place : null,
     el("label", { class: "inline" }, tombstone, "Tombstone"), button("Add header", "header", addHeader), submit);
 
   function addHeader() {

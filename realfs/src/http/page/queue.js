@@ -1,7 +1,7 @@
 // The page of a work queue, with a tab for each state of its jobs.
 
 import { api } from "./api.js";
-import { broker, jobs, limitOf } from "./broker.js";
+import { broker, hasPriorities, jobs, limitOf } from "./broker.js";
 import { queueCharts, recall } from "./charts.js";
 import { address, el, facts, heading, named, show, trail } from "./dom.js";
 import { failedIn, failedList, failedVersion } from "./failed.js";
@@ -81,7 +81,8 @@ const findQueue = (topic, name) => broker.topics.get(topic)?.consumers.find((one
 
 /** Spares a request for each empty partition. @param {string} topic @param {string} queue @param {JobTab} tab */
 function partitionsWithJobs(topic, queue, tab) {
-  const shares = findQueue(topic, queue)?.shares ?? [];
+  const shares = [...findQueue(topic, queue)?.shares ?? []];
+  if (hasPriorities(broker.topics.get(topic))) shares.reverse();
   return shares.filter(({ metrics }) => shares.length === 1 || jobs(metrics)[tab]).map(({ partition }) => partition);
 }
 
@@ -89,6 +90,13 @@ function partitionsWithJobs(topic, queue, tab) {
 function scopeNote(queue) {
   const all = broker.topics.get(queue.topic)?.partitions.length ?? 0, own = queue.shares.length;
   return own < all ? el("p", null, `It gets jobs from only ${own} of ${all} partitions. `, extendButton(queue)) : null;
+}
+
+/** @param {import("./broker.js").Consumer} queue */
+function readyByPriority({ topic, shares }) {
+  if (!hasPriorities(broker.topics.get(topic))) return null;
+  const highestFirst = [...shares].reverse();
+  return facts(highestFirst.map((it) => [`ready with priority ${it.partition.index}`, count(jobs(it.metrics).ready)]));
 }
 
 /** @type {import("./dom.js").Column<Job>} */
@@ -183,6 +191,7 @@ export function queueView(topic, name, wanted = "ready") {
         ["oldest", age(queue)], ["idle workers", count(queue.metrics.waiting_consumers)],
         ["failed ever", count(queue.metrics.dead_letters_total)],
       ]),
+      readyByPriority(queue),
       el("div", { class: "soft" }, settings.length ? facts(settings) : null),
       scopeNote(queue),
       el("div", { class: "charts" }, queueCharts(queue)),

@@ -16,6 +16,7 @@ const WARNINGS = {
   partitions: "Keys then go to other partitions, so a new message can overtake an older one with its key, "
     + "even in a work queue with order=key. In a compacted topic, a new value or a tombstone no longer removes "
     + "the old value of a key that has moved.",
+  priorities: "Each partition becomes a priority, and there can never be fewer.",
   "retain-ms": REMOVES, "retain-bytes": REMOVES, "retain-consumed": REMOVES,
   "capacity-bytes": REMOVES, "on-full": REMOVES, compact: REMOVES,
 };
@@ -24,6 +25,7 @@ export const createButton = () => button("Create topic", "create", () => {
   const fields = questionForm(
     el("label", { class: "full" }, "Name", el("input", { name: "topic", autocomplete: "off" })),
     field("Partitions", "partitions", { inputmode: "numeric" }),
+    field("Priorities", "priorities", { inputmode: "numeric" }),
     choice("Compact", "compact", [["", "default"], ...["no", "yes", "with-retention"].map((word) => [word, word])]),
     field("Keep messages for", "retain-ms", { placeholder: "such as 7d" }),
     field("Keep in each partition", "retain-bytes", { placeholder: "such as 10GiB" }),
@@ -47,7 +49,7 @@ function askToChange(topic, { name, label, value, help, words, syntax }) {
   const fields = questionForm(input);
   const examples = syntax.replace("TIME", "a time such as 90s or 7d").replace("BYTES", "a size such as 64MiB")
     .replace("N", "a number").replaceAll("|", ", ");
-  const hint = note(`Enter ${examples}${name === "partitions" ? "" : ", or default for the broker's value"}.`);
+  const hint = note(`Enter ${examples}${name === "partitions" || name === "priorities" ? "" : ", or default for the broker's value"}.`);
   confirmed({
     title: `Change ${label} of ${topic}`, yes: "Save", danger: name in WARNINGS,
     body: [help, fields, words.length ? "" : hint, WARNINGS[name]].filter(Boolean),

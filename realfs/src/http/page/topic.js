@@ -1,6 +1,6 @@
 // The page of a topic: its problems, charts, consumers and messages, and the tabs for partitions and settings.
 
-import { DEAD, broker, isBrokersOwn, jobs, sourceOf } from "./broker.js";
+import { DEAD, broker, hasPriorities, isBrokersOwn, jobs, sourceOf } from "./broker.js";
 import { charts, recall } from "./charts.js";
 import { address, el, facts, named, note, pages, show, table, trail } from "./dom.js";
 import { failedIn, failedList, failedVersion } from "./failed.js";
@@ -29,10 +29,11 @@ function firstMessage(partitions) {
 }
 
 /** @param {Topic} topic */
-function summary({ partitions, isPartitioned, metrics }) {
+function summary(topic) {
+  const { partitions, isPartitioned, metrics } = topic, parts = hasPriorities(topic) ? "priorities" : "partitions";
   /** @type {[string, string][]} */
   const numbers = isPartitioned
-    ? [["partitions", count(partitions.length)], ["published", count(metrics.published_messages_total)]]
+    ? [[parts, count(partitions.length)], ["published", count(metrics.published_messages_total)]]
     : marks().map((mark) => [mark, count(metrics[`${mark}_offset`])]);
   return facts([...numbers, ["size", bytes(metrics.bytes)], ["first message", firstMessage(partitions)]]);
 }

@@ -146,7 +146,9 @@ impl World {
             None if dir == layout::topic(layout::DEFAULT_TOPIC) => {
                 self.machine.config.topic_defaults.get(Setting::Compact).is_some()
             }
-            None => dir == layout::topic(layout::KAFKA_COMMITS) || dir == layout::topic(layout::KAFKA_ACCESS),
+            None => [layout::KAFKA_COMMITS, layout::KAFKA_ACCESS, layout::SCHEDULES]
+                .map(layout::topic)
+                .contains(&dir.into()),
         }
     }
 

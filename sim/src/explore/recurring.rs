@@ -1,0 +1,140 @@
+//! Schedules (P27). One runs through all faults of the storm, and a review tries what that one can't show.
+
+use super::state::{Flow, MILLIS, World, fail};
+use crate::check::schedules::{self, NAME, PROMISE, TOPIC};
+use crate::feature::Hazard;
+use crate::history::timetable::PERIOD_MS;
+use plimsoll_core::engine::effect::ConnectionId;
+
+const EVERY_SECOND: &str = "cron=*%20*%20*%20*%20*%20*";
+const KEEPS_ALL: &str = "retain-ms=0 compact=no dedup-sequences=0";
+
+impl World {
+    /// The schedule is set early, so that it meets many faults.
+    pub(super) fn weight_of_schedule(&self) -> u32 {
+        match (self.has_schedule, self.history.timetable.is_used) {
+            (false, _) => 0,
+            (true, false) => 600,
+            (true, true) => 100,
+        }
+    }
+
+    /// Any request can be refused or interrupted.
+    pub(super) fn schedule_is_changed(&mut self) -> Flow {
+        let (operator, began_ms) = (self.machine.connect(), self.machine.now.wall_ms);
+        let is_first = !std::mem::replace(&mut self.history.timetable.is_used, true);
+        let action =
+            if is_first { "set" } else { self.dice.pick("action", &["set", "set", "resume", "pause", "wait"]) };
+        let request = match action {
+            "wait" => return self.wait(2500),
+            "set" => {
+                self.command(operator, &format!("CREATE @{TOPIC} {KEEPS_ALL}"))?;
+                format!("set {EVERY_SECOND} value={}", self.dice.pick("body", &["a", "a", "b"]))
+            }
+            _ => action.to_owned(),
+        };
+        let before = self.history.timetable.is_paused;
+        if action != "set" {
+            self.history.timetable.is_paused = None;
+        }
+        let reply = self.command(operator, &format!("SCHEDULE @{TOPIC} {NAME} {request}"))?;
+        self.machine.disconnect(operator);
+        // A refusal can come after the change. To set a schedule that exists begins nothing.
+        if action == "resume" || before.is_none() {
+            self.history.timetable.begins_anew(began_ms, self.machine.now.wall_ms);
+        }
+        if reply.starts_with("SCHEDULE ") {
+            let is_paused = reply.contains(" paused=yes ");
+            let expected = if action == "set" { before } else { Some(action == "pause") };
+            self.history.excuses.check(PROMISE);
+            if expected.is_some_and(|expected| expected != is_paused) {
+                return fail(PROMISE, format!("after a state of paused={before:?}, {action} is answered {reply}"));
+            }
+            self.history.timetable.is_paused = Some(is_paused);
+            self.history.count("changes of schedules");
+        }
+        self.pause()
+    }
+
+    /// When the faults have stopped, the schedule catches up. Then it is deleted, so that the disks come to rest.
+    pub(super) fn schedule_catches_up(&mut self) -> Flow {
+        if !self.history.timetable.is_used {
+            return Ok(());
+        }
+        if self.history.timetable.is_paused == Some(false) {
+            // The clock may have been set back.
+            let until_ms = self.machine.now.wall_ms;
+            self.eventually(|world| {
+                let last_ms = schedules::runs(TOPIC, world.disk()).pop().map(|(_, time_ms)| time_ms);
+                let is_current = last_ms.is_some_and(|last_ms| last_ms >= until_ms);
+                Ok((!is_current).then(|| format!("the last run is that of {last_ms:?}, and not of {until_ms}")))
+            })?;
+        }
+        let operator = self.machine.connect();
+        self.eventually(|world| {
+            let reply = world.command(operator, &format!("SCHEDULE @{TOPIC} {NAME} delete"))?;
+            let is_gone = ["SCHEDULE ", "ERR NO_GROUP", "ERR NO_TOPIC"].iter().any(|start| reply.starts_with(start));
+            Ok((!is_gone).then(|| format!("the deletion of a schedule is answered {reply}")))
+        })?;
+        self.machine.disconnect(operator);
+        self.until_quiet(None)?;
+        let disk = self.machine.disk(self.primary());
+        schedules::runs_are_right(&mut self.history, disk)?;
+        self.history.timetable.is_used = false;
+        Ok(())
+    }
+
+    pub(super) fn review_schedules(&mut self) -> Flow {
+        let operator = self.machine.connect();
+        self.must_answer("P3", operator, &format!("CREATE @watched {KEEPS_ALL}"), "CREATED")?;
+        self.summer_time_changes_no_count(operator)?;
+        self.runs_wait_for_their_queue(operator)?;
+        self.only_latest_run_follows_downtime()
+    }
+
+    /// On the last Sunday of March Berlin's clocks lack 02:30, and in October they show it twice.
+    fn summer_time_changes_no_count(&mut self, operator: ConnectionId) -> Flow {
+        for month in [3, 10] {
+            let request = format!("SCHEDULE @watched yearly set cron=30%202%20*%20{month}%200L zone=Europe/Berlin");
+            let reply = self.command(operator, &request)?;
+            let times = reply.split(' ').find_map(|word| word.strip_prefix("nextLocal=")).unwrap_or_default();
+            let years = Vec::from_iter(times.split(',').filter_map(|time| time.get(..4)?.parse::<u32>().ok()));
+            self.history.excuses.check(PROMISE);
+            if !matches!(years[..], [first, second, third] if second == first + 1 && third == first + 2) {
+                return fail(PROMISE, format!("a schedule does not run once a year: {reply}"));
+            }
+        }
+        self.must_answer(PROMISE, operator, "SCHEDULE @watched yearly delete", "SCHEDULE ")
+    }
+
+    fn runs_wait_for_their_queue(&mut self, operator: ConnectionId) -> Flow {
+        self.must_answer("P3", operator, "OPEN @watched work start", "OPENED")?;
+        let set = format!("SCHEDULE @watched often set {EVERY_SECOND} overlap=skip value=x");
+        self.must_answer(PROMISE, operator, &set, "SCHEDULE ")?;
+        self.wait(3100)?;
+        self.must_answer(PROMISE, operator, "RESERVE @watched work 9 0 2000", "MSG 0 x\nEND 1")?;
+        self.wait(1100)?;
+        self.must_answer(PROMISE, operator, "RESERVE @watched work 9 0 2000", "END 0")?;
+        self.must_answer("P15", operator, "CONFIRM @watched work 0", "CONFIRMED")?;
+        self.must_answer(PROMISE, operator, "RESERVE @watched work 9 1100 2000", "MSG 1 x\nEND 1")?;
+        self.must_answer(PROMISE, operator, &set.replace("skip", "allow"), "SCHEDULE ")
+    }
+
+    fn only_latest_run_follows_downtime(&mut self) -> Flow {
+        self.wait(2100)?;
+        self.crash(Hazard::Kill);
+        let down_ms = self.machine.now.wall_ms;
+        self.machine.wait(10_000 * MILLIS);
+        self.serve()?;
+        let up_ms = self.machine.now.wall_ms;
+        self.wait(100)?;
+        let operator = self.machine.connect();
+        self.must_answer(PROMISE, operator, "SCHEDULE @watched often delete", "SCHEDULE ")?;
+        let mut missed = schedules::runs("watched", self.disk());
+        missed.retain(|(_, time_ms)| (down_ms + 1..=up_ms).contains(time_ms));
+        match missed[..] {
+            [(_, time_ms)] if time_ms > up_ms - PERIOD_MS => Ok(()),
+            _ => fail(PROMISE, format!("no broker served from {down_ms} to {up_ms}, and the runs are {missed:?}")),
+        }
+    }
+}
