@@ -94,14 +94,15 @@ impl World {
 
     /// On the last Sunday of March Berlin's clocks lack 02:30, and in October they show it twice.
     fn summer_time_changes_no_count(&mut self, operator: ConnectionId) -> Flow {
-        for month in [3, 10] {
-            let request = format!("SCHEDULE @watched yearly set cron=30%202%20*%20{month}%200L zone=Europe/Berlin");
+        for (cron, later_years) in [("30 2 * 3 0L", [1, 2]), ("15,45 2 * 10 0L", [0, 1])] {
+            let request = format!("SCHEDULE @watched yearly set cron={} zone=Europe/Berlin", cron.replace(' ', "%20"));
             let reply = self.command(operator, &request)?;
             let times = reply.split(' ').find_map(|word| word.strip_prefix("nextLocal=")).unwrap_or_default();
             let years = Vec::from_iter(times.split(',').filter_map(|time| time.get(..4)?.parse::<u32>().ok()));
             self.history.excuses.check(PROMISE);
-            if !matches!(years[..], [first, second, third] if second == first + 1 && third == first + 2) {
-                return fail(PROMISE, format!("a schedule does not run once a year: {reply}"));
+            if !matches!(years[..], [first, second, third] if [second, third] == later_years.map(|later| first + later))
+            {
+                return fail(PROMISE, format!("a time of a schedule does not come once a year: {reply}"));
             }
         }
         self.must_answer(PROMISE, operator, "SCHEDULE @watched yearly delete", "SCHEDULE ")
