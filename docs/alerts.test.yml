@@ -176,3 +176,19 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 13m
         exp_samples: []
+
+  # A schedule leaves out one run after another, and later the runs of another one are refused.
+  - interval: 1m
+    input_series:
+      - series: plimsoll_schedule_skipped_runs{instance="a", topic="reports", schedule="nightly"}
+        values: 1 2 3 stale
+      - series: plimsoll_schedules_late{instance="a"}
+        values: 0x3 1x3
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="PlimsollScheduleSkips"}', value: 1 }]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="PlimsollSchedulesLate"}', value: 1 }]

@@ -282,6 +282,11 @@ fn a_bench_verifies_and_leaves_nothing_behind() {
     for name in ["messages_per_second", "p50_us", "p99_us", "p999_us", "forces_per_confirm"] {
         assert!(cases.iter().all(|case| case[name].as_f64().unwrap() > 0.0), "{name} in {out}");
     }
+    let (code, out, error) = run(&["--queue", "--consumers", "3", "--in-flight", "2", "--rows", "limits,priorities"]);
+    assert_eq!(code, 0, "{error}");
+    let cases: Vec<serde_json::Value> = serde_json::from_str(&out).unwrap();
+    let compared = cases.iter().filter(|case| case["ratio_to_unordered"].as_f64() > Some(0.0));
+    assert!(compared.map(|case| &case["row"]).eq(["limits", "priorities"]), "{out}");
     for (what, counted) in [("--retention", "removed"), ("--packing", "packed")] {
         let (code, out, error) = run(&[what]);
         assert_eq!(code, 0, "{error}");

@@ -66,6 +66,7 @@ mod new_groups;
 mod packing;
 mod partitions;
 mod pausing;
+mod priorities;
 mod producers;
 mod properties;
 mod queue_limits;
@@ -78,6 +79,7 @@ mod repair;
 mod repair_commit_log;
 mod repair_losses;
 mod retention;
+mod schedules;
 #[path = "../../core/tests/seeded.rs"]
 mod seeded;
 mod settings;

@@ -56,6 +56,7 @@ mod reload;
 mod repair_from_backup;
 mod rescue;
 mod retention;
+mod schedules;
 mod segments;
 mod slow_start;
 mod stop;

@@ -3,6 +3,7 @@
 mod console;
 mod jobs;
 mod kafka_member;
+mod schedules;
 mod transactions;
 
 use plimsoll_client::{Client, Code, Failed, Level, Options, Outcome, Publication, SeekTo};

@@ -15,8 +15,8 @@ use std::time::{Duration, Instant};
 
 /// Begins the address of a Unix socket. Its path follows.
 const UNIX: &str = "unix:";
-/// Every reply of one line is far shorter than this.
-pub(crate) const LINE_BYTES_MAX: usize = 64 << 10;
+/// The longest line is that of a schedule, whose job of 64 KiB is percent-encoded.
+pub(crate) const LINE_BYTES_MAX: usize = 256 << 10;
 
 /// Connects to the first address of the name that answers.
 fn connect(address: &str, timeout: Duration) -> io::Result<OwnedFd> {

@@ -69,9 +69,9 @@ impl Table {
             widths.filter(|width| *width <= WIDTH_MAX).max().unwrap_or(0)
         };
         let widths: Vec<usize> = (0..columns).map(widest).collect();
-        // An address begins with a digit, but is not a number.
+        // An address or a cron pattern can begin with a digit, but is not a number.
         let is_number =
-            |cell: &String| cell == "-" || cell.starts_with(|c: char| c.is_ascii_digit()) && !cell.contains(':');
+            |cell: &String| cell == "-" || cell.starts_with(|c: char| c.is_ascii_digit()) && !cell.contains([':', '*']);
         let numeric: Vec<bool> =
             (0..columns).map(|column| self.rows[1..].iter().all(|row| is_number(&row[column]))).collect();
         for row in &self.rows {

@@ -5,8 +5,7 @@
 
 use super::queues::{self, Job};
 use crate::disk::SimDisk;
-use crate::history::call::{LogOp, Operation, Outcome, Queue, QueueOp};
-use crate::history::log::{Limits, RATE_PERIOD_MS};
+use crate::history::call::{Limits, LogOp, Operation, Outcome, Queue, QueueOp, RATE_PERIOD_MS};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use crate::stored::Layer;

@@ -4,10 +4,10 @@ use super::codec::{self, Codec, DecodedReply};
 use crate::check::job_states::STATES;
 use crate::feature::Feature;
 use crate::history::call::{
-    Call, Delivery, Group, LogOp, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp, TransactionOp,
+    Call, Delivery, Group, Limits, LogOp, Operation, Outcome, Queue, QueueOp, RATE_PERIOD_MS, Refusal, TopicOp,
+    TransactionOp,
 };
 use crate::history::log::{CAPACITY_BYTES, RETAIN_BYTES, RETAIN_MS, Retention, TopicPlan};
-use crate::history::log::{Limits, RATE_PERIOD_MS};
 use crate::history::register::Cell;
 use crate::history::{History, OpenRequest, PublishId};
 use crate::stored::image::{MessageContent, text};

@@ -128,8 +128,12 @@ impl World {
         self.machine.wait(10_000 * MILLIS);
         self.serve()?;
         let up_ms = self.machine.now.wall_ms;
-        self.wait(100)?;
         let operator = self.machine.connect();
+        // The run can have to wait for new segments.
+        self.eventually(|world| {
+            let last_ms = schedules::runs("watched", world.disk()).pop().map(|(_, time_ms)| time_ms);
+            Ok((last_ms <= Some(down_ms)).then(|| format!("no run follows the start at {up_ms}")))
+        })?;
         self.must_answer(PROMISE, operator, "SCHEDULE @watched often delete", "SCHEDULE ")?;
         let mut missed = schedules::runs("watched", self.disk());
         missed.retain(|(_, time_ms)| (down_ms + 1..=up_ms).contains(time_ms));

@@ -384,7 +384,7 @@ pub(crate) enum QueueOp {
         after_ms: u64,
     },
     /// Sets or lifts its `concurrency` and its `rate`.
-    Limit(Option<super::log::Limits>),
+    Limit(Option<Limits>),
     /// Gives it back, and the delivery does not count.
     Release {
         offset: u64,
@@ -610,3 +610,12 @@ pub(crate) struct Heartbeat {
     /// `owned` lacks the partitions of the last assignment, which the member takes up all the same.
     pub(crate) is_partial: bool,
 }
+
+/// The `concurrency` and the `rate` of a queue. 0: off.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Limits {
+    pub(crate) concurrency: usize,
+    pub(crate) rate: usize,
+}
+
+pub(crate) const RATE_PERIOD_MS: u64 = 300;

@@ -126,15 +126,6 @@ pub(crate) enum FollowerStep {
     Read,
 }
 
-/// The `concurrency` and the `rate` of a queue. 0: off.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Limits {
-    pub(crate) concurrency: usize,
-    pub(crate) rate: usize,
-}
-
-pub(crate) const RATE_PERIOD_MS: u64 = 300;
-
 /// One partition. A topic that is created again has new logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {

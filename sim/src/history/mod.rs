@@ -88,7 +88,7 @@ pub(crate) struct History {
     /// They get the lease of a queue, once that is set, as Redis's consumers do.
     pub(crate) clients_without_own_lease: &'static [usize],
     /// What some work queues get in this run.
-    pub(crate) limits: Option<log::Limits>,
+    pub(crate) limits: Option<call::Limits>,
     pub(crate) timetable: timetable::Timetable,
     /// The last moment at which the broker may have taken the disk for full.
     pub(crate) last_full: Option<Moment>,

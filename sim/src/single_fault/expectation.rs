@@ -63,7 +63,9 @@ impl Expectation {
     /// If the step has stopped the only machine that can serve, the time counts from its next start.
     pub(super) fn after_step(site: &Site, struck: &ActiveFault, stopped: Option<usize>) -> Expectation {
         let mut expectation = Expectation::after_fault(site, struck);
-        if struck.case.step == Step::SwitchOver && struck.case.place == Place::Standby {
+        // A primary that was struck during a switch-over can be the standby by now.
+        let is_standby = struck.case.place == Place::Standby || struck.machine == Some(1 - site.last_served);
+        if struck.case.step == Step::SwitchOver && is_standby {
             expectation.pause_ms = expectation.pause_ms.max(NEVER_TAKEN_MS + POLLS_MS + REQUESTS * STORE_DELAY_MS);
         }
         let Some(stopped) = stopped else { return expectation };

@@ -25,6 +25,17 @@ pub(super) enum QueueRow {
     Keys,
     /// 64 producers publish with delays of 1, 2 and 3 s: their rate, and how late the messages come
     Delays,
+    /// A queue with a concurrency and a rate that it does not reach, beside the unordered rows
+    Limits,
+    /// A topic with three priorities, beside the unordered rows
+    Priorities,
+}
+
+impl QueueRow {
+    /// Whether its rate is shown as a share of that of the unordered rows.
+    pub(super) fn is_compared(self) -> bool {
+        matches!(self, QueueRow::Keys | QueueRow::Limits | QueueRow::Priorities)
+    }
 }
 
 /// Measure how fast a broker is
@@ -196,8 +207,7 @@ impl Args {
         let is_standard = self.consumers.is_empty() && self.in_flight.is_empty();
         match (&self.rows[..], row) {
             ([], row) => is_standard || row == QueueRow::Unordered,
-            // The rows for keys are compared with these.
-            (rows, QueueRow::Unordered) => rows.contains(&row) || rows.contains(&QueueRow::Keys),
+            (rows, QueueRow::Unordered) => rows.iter().any(|other| *other == row || other.is_compared()),
             (rows, row) => rows.contains(&row),
         }
     }

@@ -1,4 +1,4 @@
-//! Measures a work queue: in any order, in order by key, and with delays.
+//! Measures a work queue: in any order, in order by key, with delays, with limits and with priorities.
 
 use super::super::failure::{Failure, output};
 use super::super::table::Table;
@@ -11,10 +11,12 @@ use super::load::{self, Limit, Load, histogram};
 use super::report::{median, micros, rounded};
 use super::speech::Protocol;
 use super::workers::{QUEUE, consume};
+use clap::ValueEnum;
 use hdrhistogram::Histogram;
 use plimsoll_client::{Client, Level, QueueStatus, SeekTo};
 use serde_json::{Value, json};
 use std::io::Write;
+use std::ops::Range;
 use std::thread;
 use std::time::Duration;
 
@@ -25,6 +27,9 @@ const MESSAGES_EACH: u64 = 2_000;
 const MESSAGES_DELAYED: u64 = 20_000;
 /// With --quick there are so many times fewer.
 const QUICK: u64 = 10;
+const PRIORITIES: u32 = 3;
+/// The highest concurrency and rate that a queue can have.
+const LIMIT: &str = "1000000";
 const QUANTILES: [f64; 3] = [0.5, 0.99, 0.999];
 
 /// One case, and its results of all rounds.
@@ -48,13 +53,11 @@ pub(super) fn run(args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
     let mut client = broker.client()?;
     let size = args.size.first().map_or(128, |size| *size as usize);
     let mut cases = Vec::new();
-    for row in [QueueRow::Unordered, QueueRow::Keys, QueueRow::Delays].into_iter().filter(|row| args.has_row(*row)) {
+    for row in QueueRow::value_variants().iter().copied().filter(|row| args.has_row(*row)) {
         let count = if row == QueueRow::Delays { 1 } else { usize::MAX };
         for (consumers, in_flight) in args.consumers_and_in_flight().into_iter().take(count) {
             let topic = format!("{}-{consumers}x{in_flight}", name(row));
-            client.create(&topic)?;
-            let order = if row == QueueRow::Keys { "key" } else { "none" };
-            client.create_queue(Some(&topic), QUEUE, SeekTo::Start, &[("order", order)])?;
+            create(&mut client, &topic, row)?;
             let latency = histogram();
             cases.push(Case { row, consumers, in_flight, topic, rates: vec![], confirms: 0, forces: 0, latency });
         }
@@ -84,11 +87,37 @@ pub(super) fn run(args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
     broker.stop()
 }
 
+fn create(client: &mut Client, topic: &str, row: QueueRow) -> Result<(), Failure> {
+    match row {
+        QueueRow::Priorities => client.create_with(topic, &[("priorities", PRIORITIES.to_string())])?,
+        _ => client.create(topic)?,
+    };
+    let settings: &[(&str, &str)] = match row {
+        QueueRow::Keys => &[("order", "key")],
+        QueueRow::Limits => &[("concurrency", LIMIT), ("rate", LIMIT)],
+        _ => &[],
+    };
+    for log in logs(topic, row) {
+        client.create_queue(Some(&log), QUEUE, SeekTo::Start, settings)?;
+    }
+    Ok(())
+}
+
+/// The names of the partitions of a case.
+fn logs(topic: &str, row: QueueRow) -> Vec<String> {
+    match row {
+        QueueRow::Priorities => (0..PRIORITIES).map(|priority| format!("{topic}#{priority}")).collect(),
+        _ => vec![topic.to_owned()],
+    }
+}
+
 fn name(row: QueueRow) -> &'static str {
     match row {
         QueueRow::Unordered => "unordered",
         QueueRow::Keys => "keys",
         QueueRow::Delays => "delays",
+        QueueRow::Limits => "limits",
+        QueueRow::Priorities => "priorities",
     }
 }
 
@@ -100,8 +129,13 @@ fn print(cases: &[Case], out: &mut impl Write) -> Result<(), Failure> {
             ["consumers × in flight", "messages/s", "p50 µs", "p99 µs", "p99.9 µs", "forces a confirm", "ratio"];
         let mut table = Table::new(&heads);
         for case in &due {
-            let keys = if case.row == QueueRow::Keys { format!(", {KEYS} keys") } else { String::new() };
-            let mut cells = vec![format!("{}×{}{keys}", case.consumers, case.in_flight), rate(case)];
+            let feature = match case.row {
+                QueueRow::Keys => format!(", {KEYS} keys"),
+                QueueRow::Limits => ", limits".to_owned(),
+                QueueRow::Priorities => format!(", {PRIORITIES} priorities"),
+                QueueRow::Unordered | QueueRow::Delays => String::new(),
+            };
+            let mut cells = vec![format!("{}×{}{feature}", case.consumers, case.in_flight), rate(case)];
             cells.extend(QUANTILES.map(|quantile| format!("{:.0}", micros(&case.latency, quantile))));
             cells.push(format!("{:.4}", case.forces_per_confirm()));
             cells.push(case.ratio(cases).map_or_else(|| "-".to_owned(), |ratio| format!("{ratio:.2}")));
@@ -122,6 +156,15 @@ fn print(cases: &[Case], out: &mut impl Write) -> Result<(), Failure> {
     Ok(())
 }
 
+fn queues(client: &mut Client, logs: &[String]) -> Result<Vec<QueueStatus>, Failure> {
+    let mut all = Vec::new();
+    for log in logs {
+        let queue = client.queues(Some(log))?.into_iter().next();
+        all.push(queue.ok_or_else(|| Failure::Bench(format!("{log} has no queue")))?);
+    }
+    Ok(all)
+}
+
 impl Case {
     /// Publishes messages, and lets the consumers confirm all of them.
     fn round(
@@ -133,14 +176,16 @@ impl Case {
         interrupt: &Interrupt,
     ) -> Result<(), Failure> {
         let (topic, in_flight) = (self.topic.as_str(), self.in_flight);
-        let base = client.status(Some(topic))?.next;
-        let end = base + messages;
+        let logs = logs(topic, self.row);
+        let (partitions, each) = (logs.len() as u32, messages.div_ceil(logs.len() as u64));
+        let base = client.status(Some(&logs[0]))?.next;
+        let (end, messages) = (base + each, each * u64::from(partitions));
         let sockets = |count| (0..count).map(|_| broker.socket()).collect::<Result<Vec<_>, _>>();
-        let before = self.queue(client)?;
+        let before = queues(client, &logs)?;
         let elapsed = if self.row == QueueRow::Delays {
             let (producers, consumers) = (sockets(PRODUCERS)?, sockets(self.consumers)?);
             let (published, consumed) = thread::scope(|scope| {
-                let consuming = scope.spawn(|| consume(consumers, topic, in_flight, base..end, interrupt));
+                let consuming = scope.spawn(|| consume(consumers, topic, partitions, in_flight, base..end, interrupt));
                 let published = jobs::publish_delayed(producers, topic, size, base..end, interrupt);
                 (published, consuming.join().expect("it does not panic"))
             });
@@ -148,21 +193,24 @@ impl Case {
             jobs::record_lateness(base, &due, &consumed?.received, &mut self.latency)?;
             elapsed
         } else {
-            self.fill(broker, client, size, (base, messages), interrupt)?;
-            let consumed = consume(sockets(self.consumers)?, topic, in_flight, base..end, interrupt)?;
+            for log in &logs {
+                self.fill(broker, client, log, size, base..end, interrupt)?;
+            }
+            let consumed = consume(sockets(self.consumers)?, topic, partitions, in_flight, base..end, interrupt)?;
             if self.row == QueueRow::Keys {
                 jobs::check_order(base, &consumed.received)?;
             }
             self.latency.add(consumed.latency).expect("all histograms have the same bounds");
             consumed.elapsed
         };
-        let after = self.queue(client)?;
-        if (after.confirmed, after.next) != (end, end) {
+        let after = queues(client, &logs)?;
+        if after.iter().any(|queue| (queue.confirmed, queue.next) != (end, end)) {
             return Err(Failure::Bench(format!("{} is not empty: {after:?}", self.topic)));
         }
         self.rates.push(messages as f64 / elapsed.as_secs_f64());
         self.confirms += messages;
-        self.forces += after.journal_forces - before.journal_forces;
+        let forces = |queues: &[QueueStatus]| queues.iter().map(|queue| queue.journal_forces).sum::<u64>();
+        self.forces += forces(&after) - forces(&before);
         Ok(())
     }
 
@@ -171,38 +219,35 @@ impl Case {
         &self,
         broker: &Broker,
         client: &mut Client,
+        log: &str,
         size: usize,
-        (base, messages): (u64, u64),
+        offsets: Range<u64>,
         interrupt: &Interrupt,
     ) -> Result<(), Failure> {
+        let messages = offsets.end - offsets.start;
         if self.row == QueueRow::Keys {
-            jobs::publish_keyed(client, &self.topic, size, messages, interrupt)?;
+            jobs::publish_keyed(client, log, size, messages, interrupt)?;
         } else {
             let load = Load { producers: 4, in_flight: 256, size, level: Level::Written, protocol: Protocol::Line };
-            load::run(|| broker.socket(), &self.topic, &load, Limit::Messages(messages), base, interrupt)?;
+            load::run(|| broker.socket(), log, &load, Limit::Messages(messages), offsets.start, interrupt)?;
         }
-        while client.status(Some(&self.topic))?.durable < base + messages {
+        while client.status(Some(log))?.durable < offsets.end {
             interrupt.check()?;
             thread::sleep(Duration::from_millis(1));
         }
         Ok(())
     }
 
-    fn queue(&self, client: &mut Client) -> Result<QueueStatus, Failure> {
-        let queues = client.queues(Some(&self.topic))?;
-        queues.into_iter().next().ok_or_else(|| Failure::Bench(format!("{} has no queue", self.topic)))
-    }
-
     fn forces_per_confirm(&self) -> f64 {
         self.forces as f64 / self.confirms as f64
     }
 
-    /// For keys: the rate as a share of that of the same consumers without order, round by round.
+    /// The rate as a share of that of the same consumers with a plain queue, round by round.
     fn ratio(&self, cases: &[Case]) -> Option<f64> {
         let same = (QueueRow::Unordered, self.consumers, self.in_flight);
         let unordered = cases.iter().find(|case| (case.row, case.consumers, case.in_flight) == same)?;
-        let ratios = self.rates.iter().zip(&unordered.rates).map(|(keyed, unordered)| keyed / unordered);
-        (self.row == QueueRow::Keys).then(|| median(ratios.collect()))
+        let ratios = self.rates.iter().zip(&unordered.rates).map(|(rate, unordered)| rate / unordered);
+        self.row.is_compared().then(|| median(ratios.collect()))
     }
 
     fn json(&self, size: usize, cases: &[Case]) -> Value {

@@ -22,16 +22,17 @@ const WAIT_MS: u64 = 100;
 pub(super) struct Consumed {
     /// Until the last confirmation was answered.
     pub(super) elapsed: Duration,
-    /// When each message came, in the order of the offsets.
+    /// When each message came, in the order of the partitions and offsets.
     pub(super) received: Vec<Instant>,
     /// The time from sending a CONFIRM to its reply, nanoseconds.
     pub(super) latency: Histogram<u64>,
 }
 
-/// Consumes these offsets, each of them once, with a consumer on each socket.
+/// Consumes these offsets of every partition, each of them once, with a consumer on each socket.
 pub(super) fn consume(
     sockets: Vec<Socket>,
     topic: &str,
+    partitions: u32,
     in_flight: usize,
     offsets: Range<u64>,
     interrupt: &Interrupt,
@@ -42,10 +43,16 @@ pub(super) fn consume(
         socket.register(&poll, id)?;
         consumers.push(Consumer { socket, asked: VecDeque::new(), parser: BatchParser::default() });
     }
-    let (base, left) = (offsets.start, (offsets.end - offsets.start) as usize);
+    let (base, each) = (offsets.start, offsets.end - offsets.start);
+    let left = each as usize * partitions as usize;
     let (received, latency, begun) = (vec![None; left], histogram(), Instant::now());
-    let mut run = WorkerRun { topic, in_flight, base, received, left, latency, last_confirmed: begun };
+    let mut run =
+        WorkerRun { topic, partitions, in_flight, base, each, received, left, latency, last_confirmed: begun };
     for consumer in &mut consumers {
+        if partitions > 1 {
+            consumer.socket.outbox.extend_from_slice(b"ENABLE partitions\n");
+            consumer.asked.push_back(PendingRequest::Enable);
+        }
         consumer.reserve(&run);
         consumer.socket.write()?;
     }
@@ -66,7 +73,7 @@ pub(super) fn consume(
             consumer.socket.write()?;
         }
         not_silent(run.last_confirmed).map_err(|silence| match run.received.iter().position(Option::is_none) {
-            Some(at) => Failure::Bench(format!("offset {} was not delivered", base + at as u64)),
+            Some(at) => Failure::Bench(format!("offset {} was not delivered", base + at as u64 % each)),
             None => silence,
         })?;
     }
@@ -76,9 +83,12 @@ pub(super) fn consume(
 
 struct WorkerRun<'a> {
     topic: &'a str,
+    partitions: u32,
     in_flight: usize,
     /// The first offset.
     base: u64,
+    /// How many messages a partition has.
+    each: u64,
     received: Vec<Option<Instant>>,
     /// How many messages have not come.
     left: usize,
@@ -88,6 +98,7 @@ struct WorkerRun<'a> {
 
 /// A request whose reply has not come.
 enum PendingRequest {
+    Enable,
     Reserve,
     /// Sent at this time.
     Confirm(Instant),
@@ -111,6 +122,12 @@ impl Consumer {
         loop {
             match self.asked.front() {
                 None => return Ok(()),
+                Some(PendingRequest::Enable) => {
+                    let Some(end) = self.socket.inbox.line() else { return Ok(()) };
+                    expect_reply(&self.socket.inbox.unused()[..end], "ENABLED partitions", |_| Some(()))?;
+                    self.socket.inbox.consume(end + 1);
+                    self.asked.pop_front();
+                }
                 Some(PendingRequest::Confirm(sent)) => {
                     let Some(end) = self.socket.inbox.line() else { return Ok(()) };
                     let text = &self.socket.inbox.unused()[..end];
@@ -135,12 +152,16 @@ impl Consumer {
                                 "{delivered:?} in a topic from which nothing was removed"
                             )));
                         };
-                        let at = message.offset.checked_sub(run.base).and_then(|at| run.received.get_mut(at as usize));
+                        let before = u64::from(message.partition) * run.each;
+                        let at = message.offset.checked_sub(run.base).filter(|at| *at < run.each);
+                        let at = at.and_then(|at| run.received.get_mut((before + at) as usize));
                         if at.is_none_or(|at| at.replace(now).is_some()) {
                             return Err(Failure::Bench(format!("offset {} was delivered twice", message.offset)));
                         }
                         run.left -= 1;
-                        let words = [Word::Text(QUEUE), Word::Number(message.offset)];
+                        let position = (run.partitions > 1).then(|| message.position().to_string());
+                        let words =
+                            [Word::Text(QUEUE), position.as_deref().map_or(Word::Number(message.offset), Word::Text)];
                         encode_request(out, "CONFIRM", Some(run.topic), &words).expect("the names are valid");
                         self.asked.push_back(PendingRequest::Confirm(now));
                     }

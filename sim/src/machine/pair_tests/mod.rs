@@ -5,6 +5,7 @@ mod late_claim;
 mod leader_lease;
 mod lost_store;
 mod redirection;
+mod schedules;
 mod settings;
 
 use super::{Machine, PairState, Reach, SimLink, Store};

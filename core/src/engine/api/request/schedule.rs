@@ -16,7 +16,7 @@ commands! {
     PauseSchedule { pauses: bool } verb "SCHEDULE", needs Manage, changes true;
 
     /// Publishes its job now.
-    RunSchedule verb "SCHEDULE", needs Publish;
+    RunScheduleNow verb "SCHEDULE", needs Publish;
 
     DeleteSchedule verb "SCHEDULE", needs Manage, changes true;
 }

@@ -49,7 +49,7 @@ impl Scheduling<'_> {
             }
             (_, None) => Err(self.missing(key)),
             (ScheduleCommand::PauseSchedule { pauses }, Some(before)) => self.pause(op, key, before, *pauses),
-            (ScheduleCommand::RunSchedule, Some(before)) => self.run_now(op, key, before),
+            (ScheduleCommand::RunScheduleNow, Some(before)) => self.run_now(op, key, before),
             (ScheduleCommand::DeleteSchedule, Some(_)) => self.delete(op, key),
         };
         self.set_timer();

@@ -3,7 +3,8 @@
 
 use crate::engine::api::{
     ConsumerReport, DoneJob, Item, JobCounts, JobState, JobStep, LEVELS, Level, PartitionLabel, PartitionList,
-    PendingJob, PendingState, QueueReport, Reply, RunTime, SettingValue, TopicStatus, WaitingState, percent,
+    PendingJob, PendingState, QueueReport, Reply, RunTime, ScheduleView, SettingValue, TopicStatus, WaitingState,
+    percent,
 };
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::layout;
@@ -142,7 +143,7 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
         Reply::Rejected { offset } => number(out, "REJECTED ", *offset),
         Reply::Promoted { count } => number(out, "PROMOTED ", *count),
         Reply::JobSteps(steps) => return job_steps(out, steps, features.job_details),
-        Reply::Schedules(views) => return super::schedules::write(out, views),
+        Reply::Schedules(views) => return schedules(out, views),
         Reply::DoneJobs(jobs) => {
             for job in jobs {
                 number(out, "DONE ", job.offset);
@@ -611,6 +612,32 @@ pub fn encode_gap(out: &mut Vec<u8>, first: u64, next: u64) {
     number(out, "GAP ", first);
     number(out, " ", next);
     out.push(b'\n');
+}
+
+fn schedules(out: &mut Vec<u8>, views: &[ScheduleView]) {
+    for ScheduleView { key, schedule, next, problem, shows_message, is_changed } in views {
+        text(out, "SCHEDULE topic=", &key.topic);
+        text(out, " name=", &key.name);
+        schedule.definition.write_timing(out);
+        schedule.write_progress(out);
+        if !next.is_empty() {
+            text(out, " next=", &Vec::from_iter(next.iter().map(|(time_ms, _)| time_ms.to_string())).join(","));
+            text(out, " nextLocal=", &Vec::from_iter(next.iter().map(|(_, local)| local.as_str())).join(","));
+        }
+        if let Some(problem) = problem {
+            escaped(out, " problem=", problem);
+        }
+        if let Some(is_changed) = is_changed {
+            text(out, " changed=", if *is_changed { "yes" } else { "no" });
+        }
+        if *shows_message {
+            schedule.definition.write_attributes(out);
+            text(out, " value=", "");
+            percent::encode(out, &schedule.definition.value);
+        }
+        out.push(b'\n');
+    }
+    encode_end(out, views.len() as u64);
 }
 
 /// Appends `END`, with the number of messages (or of lines of a list) before it.

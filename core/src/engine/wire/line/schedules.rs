@@ -1,16 +1,15 @@
-//! Reads SCHEDULE and SCHEDULES, and writes their replies.
+//! Reads SCHEDULE and SCHEDULES.
 
 use super::attributes::add_header;
-use super::encode::{encode_end, escaped, text};
 use super::names::{self, Form};
 use super::quote::quoted;
 use super::words::Words;
-use crate::engine::api::{Attributes, Request, ScheduleFilter, ScheduleView, command, percent};
+use crate::engine::api::{Attributes, Request, ScheduleFilter, command};
 use crate::engine::error::RequestError;
 use crate::engine::format::schedule::{ScheduleDefinition, ScheduleKey};
 use alloc::boxed::Box;
 use alloc::rc::Rc;
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 
 pub(super) fn read_command(words: &mut Words<'_>) -> Result<Request, RequestError> {
@@ -21,7 +20,7 @@ pub(super) fn read_command(words: &mut Words<'_>) -> Result<Request, RequestErro
         b"set" => command::SetSchedule { topic, name, definition: Rc::new(read_definition(words)?) }.into(),
         b"pause" => command::PauseSchedule { topic, name, pauses: true }.into(),
         b"resume" => command::PauseSchedule { topic, name, pauses: false }.into(),
-        b"run" => command::RunSchedule { topic, name }.into(),
+        b"run" => command::RunScheduleNow { topic, name }.into(),
         b"delete" => command::DeleteSchedule { topic, name }.into(),
         _ => return Err(words.wrong(format_args!("{} can't be done with a schedule", quoted(action)))),
     })
@@ -78,30 +77,4 @@ pub(super) fn read_list(words: &mut Words<'_>) -> Result<Request, RequestError> 
 /// A word without `=` has no name.
 fn split_at_equals(word: &[u8]) -> (&[u8], &[u8]) {
     memchr::memchr(b'=', word).map_or((&[], word), |equals| (&word[..equals], &word[equals + 1..]))
-}
-
-pub(super) fn write(out: &mut Vec<u8>, views: &[ScheduleView]) {
-    for ScheduleView { key, schedule, next, problem, shows_message, is_changed } in views {
-        text(out, "SCHEDULE topic=", &key.topic);
-        text(out, " name=", &key.name);
-        schedule.definition.write_timing(out);
-        schedule.write_progress(out);
-        if !next.is_empty() {
-            text(out, " next=", &Vec::from_iter(next.iter().map(|(time_ms, _)| time_ms.to_string())).join(","));
-            text(out, " nextLocal=", &Vec::from_iter(next.iter().map(|(_, local)| local.as_str())).join(","));
-        }
-        if let Some(problem) = problem {
-            escaped(out, " problem=", problem);
-        }
-        if let Some(is_changed) = is_changed {
-            text(out, " changed=", if *is_changed { "yes" } else { "no" });
-        }
-        if *shows_message {
-            schedule.definition.write_attributes(out);
-            text(out, " value=", "");
-            percent::encode(out, &schedule.definition.value);
-        }
-        out.push(b'\n');
-    }
-    encode_end(out, views.len() as u64);
 }
