@@ -64,7 +64,8 @@ fn p28_a_share_consumer_gets_one_priority_at_a_time() {
 fn p16_a_publish_that_is_repeated_with_another_priority_is_a_duplicate() {
     let mut k = with_jobs();
     for priority in [1, 2] {
-        k.expect(&format!("ENABLE partitions\nPUBN @t DURABLE 1 id=a priority={priority}\nx"), "…OK 1 …partition=1…");
+        let publish = format!("ENABLE partitions\nPUBN @t DURABLE 1 id=a priority={priority}\nx");
+        k.expect(&publish, "…OK 1 …partition=1…");
     }
 }
 

@@ -199,11 +199,13 @@ mod tests {
         }
     }
 
+    const PATTERNS: &[&str] = &["30 2 * * *", "*/20 * * * *", "0,30 1-3 * * *", "0 0 * * *", "15 */2 * * *"];
+
     proptest! {
         /// Otherwise downtime could add a run, or lose the latest one.
         #[test]
         fn p27_a_search_backwards_finds_the_same_runs(
-            pattern in prop::sample::select(&["30 2 * * *", "*/20 * * * *", "0,30 1-3 * * *", "0 0 * * *", "15 */2 * * *"][..]),
+            pattern in prop::sample::select(PATTERNS),
             zone in prop::sample::select(&["Europe/Berlin", "Australia/Lord_Howe", "America/Santiago"][..]),
             day in prop::sample::select(&["03-27", "04-03", "09-04", "10-02", "10-30"][..]),
             minutes in 0..2880i64,

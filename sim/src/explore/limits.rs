@@ -71,7 +71,7 @@ impl World {
         Ok(())
     }
 
-    /// For the review: a worker that waits gets its job when the limits allow, and a job that was released is not counted.
+    /// For the review: a waiting worker gets its job when the limits allow, and a released job is not counted.
     pub(super) fn limits_let_jobs_go_on(&mut self) -> Flow {
         let (first, second) = (self.machine.connect(), self.machine.connect());
         self.must_answer("P3", first, "OPEN @own limited end concurrency=1 rate=5 max-deliveries=1", "OPENED")?;

@@ -9,7 +9,8 @@ use alloc::format;
 
 const WHAT_WAITS: &str = "If the clock is right now, nothing is to do: retention and compaction count the time that \
     passes. Jobs that were scheduled or delayed meanwhile wait for their stored time, unless you run `plimsoll queue \
-    run`. Schedules repeat no run of the last day. Ids of publishes, groups and transactional ids of that time expire late";
+    run`. Schedules repeat no run of the last day. Ids of publishes, groups and transactional ids of that time \
+    expire late";
 
 #[derive(Default)]
 pub(super) struct ClockWatch {

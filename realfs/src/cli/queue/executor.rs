@@ -22,7 +22,8 @@ pub(super) struct Args {
     /// The command for each message
     #[arg(long, value_name = "COMMAND", required_unless_present = "url", conflicts_with = "url")]
     exec: Option<String>,
-    /// End the command's input with a newline, if the message has none. Without one, `while read line` skips the last line
+    /// End the command's input with a newline, if the message has none. Without one, `while read line` skips the last
+    /// line
     #[arg(long, conflicts_with = "url")]
     newline: bool,
     #[command(flatten)]

@@ -23,8 +23,9 @@ const PAGE: u64 = 1000;
 ready: jobs that wait for a worker. running: a worker has them. retrying: they wait for their next delivery. failed: \
 dead letters that were neither retried nor discarded; ? if you may not read them. waiting: idle workers. If there are \
 any: scheduled, jobs that are not due; blocked, jobs behind another one of their key; longest, the time of the oldest \
-running job; limited by, the setting for which ready jobs wait. --wide adds: open-from, no job below this offset waits or runs; next, the first offset that was never \
-delivered; damaged, messages that can't be read; journal, its size in bytes.
+running job; limited by, the setting for which ready jobs wait. --wide adds: open-from, no job below this offset \
+waits or runs; next, the first offset that was never delivered; \
+damaged, messages that can't be read; journal, its size in bytes.
 
 A row has the sums of all partitions, and says `paused` if one of them is. --json has an object for each partition.")]
 pub(super) struct Args {

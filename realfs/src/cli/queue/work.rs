@@ -29,7 +29,8 @@ use std::sync::{Arc, Mutex, Once};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Run a command for each message of a work queue, or post it to a web application. Exit code 0 or a status of 2xx confirms it
+/// Run a command for each message of a work queue, or post it to a web application. Exit code 0 or a status of 2xx
+/// confirms it
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:

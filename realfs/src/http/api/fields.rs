@@ -33,7 +33,10 @@ pub(super) struct Priority(pub(super) u32);
 
 const PRIORITY_MAX: u64 = SETTINGS[Setting::Priorities as usize].max - 1;
 
-schema!(Priority as "Priority", integer(0, PRIORITY_MAX as i64, "In a topic with priorities, work queues deliver the highest first"));
+schema!(
+    Priority as "Priority",
+    integer(0, PRIORITY_MAX as i64, "In a topic with priorities, work queues deliver the highest first")
+);
 
 impl<'de> Deserialize<'de> for Priority {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Priority, D::Error> {

@@ -111,7 +111,8 @@ pub(super) fn complete(mut document: OpenApi) -> OpenApi {
             item.parameters.get_or_insert_default().push(parameter.clone().into());
         }
     }
-    // A PUT of a topic or a queue needs no body. utoipa's way to say that, `Option<T>`, would also allow the body `null`, which is refused.
+    // A PUT of a topic or a queue needs no body. utoipa's way to say that, `Option<T>`, would also allow the body
+    // `null`, which is refused.
     let paths = document.paths.paths.iter_mut().filter(|(path, _)| !path.ends_with("{schedule}"));
     for put in paths.filter_map(|(_, item)| item.put.as_mut()) {
         if let Some(RefOr::T(body)) = &mut put.request_body {

@@ -173,7 +173,12 @@ pub(super) struct ScheduleRun {
 }
 
 /// Publish the job of a schedule now
-#[utoipa::path(post, path = "/v1/topics/{topic}/schedules/{schedule}/run", operation_id = "runSchedule", request_body = RunSchedule)]
+#[utoipa::path(
+    post,
+    path = "/v1/topics/{topic}/schedules/{schedule}/run",
+    operation_id = "runSchedule",
+    request_body = RunSchedule
+)]
 pub(super) async fn run(call: Call) -> Result<Json<ScheduleRun>, Refusal> {
     if !call.asked.body.is_empty() {
         let Object(RunSchedule {}) = call.body()?;

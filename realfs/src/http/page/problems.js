@@ -91,9 +91,12 @@ function* ofSchedules() {
   }
   for (const { topic, schedule, late_seconds: late, skipped_runs: skipped } of broker.status.schedule) {
     const about = { where: `${topic} / ${schedule}`, href: `#schedules?${new URLSearchParams({ text: schedule })}` };
-    const text = `${many(skipped, "run was", "runs were")} left out, because its last job is unfinished.`;
-    if (late) yield { ...about, level: "bad", what: "Late run", size: late, text: `It has waited for ${duration(late)}.` };
-    else if (skipped >= SKIPPED_RUNS) yield { ...about, level: "warn", what: "Skipped runs", size: skipped, text };
+    if (late) {
+      yield { ...about, level: "bad", what: "Late run", size: late, text: `It has waited for ${duration(late)}.` };
+    } else if (skipped >= SKIPPED_RUNS) {
+      const text = `${many(skipped, "run was", "runs were")} left out, because its last job is unfinished.`;
+      yield { ...about, level: "warn", what: "Skipped runs", size: skipped, text };
+    }
   }
 }
 

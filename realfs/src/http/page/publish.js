@@ -13,7 +13,9 @@ export function publisher(topic) {
     type: "checkbox", name: "tombstone", onchange: () => { value.disabled = tombstone.checked; },
   });
   const logs = topic.partitions.map(({ log, index }) => [log, String(index)]);
-  const place = hasPriorities(topic) ? choice("Priority", "log", logs) : choice("To partition", "log", [["", "by key"], ...logs]);
+  const place = hasPriorities(topic)
+    ? choice("Priority", "log", logs)
+    : choice("To partition", "log", [["", "by key"], ...logs]);
   const fields = form(publish,
     el("label", { class: "full" }, "Message", value), headers, field("Key, if it has one", "key"),
     topic.isPartitioned ? place : null,

@@ -43,11 +43,12 @@ function askToSet(before) {
   const { cron = "", zone = ownZone, overlap, priority = 0, value = "", key, headers } = before ?? {};
   const body = el("textarea", { name: "value" });
   body.value = typeof value === "string" ? value : "";
-  // A text area rewrites line ends, and can't hold other bytes. So a body that nobody has touched is sent back as it came.
+  // A text area rewrites line ends, and can't hold other bytes. So an untouched body is sent back as it came.
   const shownBody = body.value;
   const fields = questionForm(
     before ? null : field("Name", "name"), before ? null : choice("Topic", "topic", topics.map((it) => [it, it])),
-    field("Cron pattern", "cron", { value: cron, placeholder: "0 3 * * *" }), field("Time zone", "zone", { value: zone }),
+    field("Cron pattern", "cron", { value: cron, placeholder: "0 3 * * *" }),
+    field("Time zone", "zone", { value: zone }),
     choice("While the last job is unfinished", "overlap", [["allow", "run anyway"], ["skip", "skip the run"]], overlap),
     field("Priority", "priority", { value: priority, inputmode: "numeric" }),
     typeof value === "string" ? el("label", { class: "full" }, "Body", body) : null,
@@ -60,7 +61,8 @@ function askToSet(before) {
       if (!name || !wanted.cron) throw new Error(name ? "Enter a cron pattern." : "Enter a name.");
       if (!/^\d*$/.test(wanted.priority ?? "")) throw new Error("Enter the priority as a whole number.");
       const schedule = {
-        ...wanted, priority: Number(wanted.priority ?? 0), value: body.value === shownBody ? value : body.value, key, headers,
+        ...wanted, priority: Number(wanted.priority ?? 0), key, headers,
+        value: body.value === shownBody ? value : body.value,
       };
       return nextRuns(await api("set-schedule", { topic, name, schedule, is_new: !before }));
     },
@@ -99,7 +101,8 @@ function nextCell({ paused, next: [next] }) {
 
 /** @param {Schedule} schedule */
 function lastCell({ topic, job, last_ms: lastMs }) {
-  return job ? twoLines(el("a", { href: address("job", topic, job) }, job), lastMs === null ? "" : moment(lastMs)) : "–";
+  if (!job) return "–";
+  return twoLines(el("a", { href: address("job", topic, job) }, job), lastMs === null ? "" : moment(lastMs));
 }
 
 /** @param {Schedule} schedule */
@@ -120,7 +123,8 @@ const COLUMNS = [
 /** @param {Schedule} schedule @param {Record<string, string>} filter @param {boolean} ignoresCase */
 function matches(schedule, { text = "", key }, ignoresCase) {
   const fold = (/** @type {unknown} */ it) => (ignoresCase ? String(it).toLowerCase() : String(it));
-  const texts = [schedule.topic, schedule.name, schedule.value, schedule.problem].filter((it) => typeof it === "string");
+  const { topic, name, value, problem } = schedule;
+  const texts = [topic, name, value, problem].filter((it) => typeof it === "string");
   return texts.some((it) => fold(it).includes(fold(text))) && (key === undefined || schedule.key === key);
 }
 

@@ -49,7 +49,8 @@ function askToChange(topic, { name, label, value, help, words, syntax }) {
   const fields = questionForm(input);
   const examples = syntax.replace("TIME", "a time such as 90s or 7d").replace("BYTES", "a size such as 64MiB")
     .replace("N", "a number").replaceAll("|", ", ");
-  const hint = note(`Enter ${examples}${name === "partitions" || name === "priorities" ? "" : ", or default for the broker's value"}.`);
+  const canOnlyGrow = name === "partitions" || name === "priorities";
+  const hint = note(`Enter ${examples}${canOnlyGrow ? "" : ", or default for the broker's value"}.`);
   confirmed({
     title: `Change ${label} of ${topic}`, yes: "Save", danger: name in WARNINGS,
     body: [help, fields, words.length ? "" : hint, WARNINGS[name]].filter(Boolean),

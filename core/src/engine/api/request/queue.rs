@@ -122,7 +122,8 @@ commands! {
         verb "PENDING", needs Observe, returns bool { Reply::DeliversAlone(is_alone) => is_alone };
 
     /// Whether the queue has a job that goes before those of lower partitions. `None`: the topic has no priorities.
-    Outranks { queue: String } verb "RESERVE", needs Consume, returns Option<bool> { Reply::Outranks(has_job) => has_job };
+    Outranks { queue: String } verb "RESERVE", needs Consume,
+        returns Option<bool> { Reply::Outranks(has_job) => has_job };
 
     /// Waits briefly until the jobs that were given up are in the dead-letter topic.
     AwaitDeadLetters verb "PENDING", needs Observe;

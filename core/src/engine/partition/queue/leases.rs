@@ -221,8 +221,8 @@ impl Queue {
         Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
     }
 
-    /// Gives back a job that its worker could not begin, and takes back the count of that delivery. The reply waits until
-    /// both records are written. A crash between them leaves the count too high by one, as an ABORT would.
+    /// Gives back a job that its worker could not begin, and takes back the count of that delivery. The reply waits
+    /// until both records are written. A crash between them leaves the count too high by one, as an ABORT would.
     pub(in crate::engine::partition) fn release_job(
         &mut self,
         cx: &mut Context,

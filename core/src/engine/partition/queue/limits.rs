@@ -1,4 +1,4 @@
-//! `concurrency` and `rate`: one partition's part in the [limiter](crate::engine::context::limiters) of its queue (P26).
+//! `concurrency` and `rate`: a partition's part in the [limiter](crate::engine::context::limiters) of its queue (P26).
 //!
 //! A partition reports its load whenever its jobs have changed. The load is counted anew from the lease table, so no
 //! slot can leak. A request that meets a limit waits as if there were no job, and its partition is woken with the next

@@ -1,4 +1,5 @@
-//! Reads the attributes of a message: `key=`, `id=`, `idText=`, `sent=`, `delay=`, `at=`, `priority=`, `null=` and `h.<name>=`.
+//! Reads the attributes of a message: `key=`, `id=`, `idText=`, `sent=`, `delay=`, `at=`, `priority=`, `null=` and
+//! `h.<name>=`.
 
 use super::quote::quoted;
 use super::words::{Words, parse_number, parse_time};

@@ -22,8 +22,9 @@ pub(super) static VERBS: [Verb; 3] = [
     },
     Verb {
         name: "PUBB",
-        usage: "PUBB [@topic] <level> <messages> <number of bytes> [id=<producer>:<sequence>] [priority=<number>] [META] \
-                and then the bytes (before each message its length, u32; with META also its attributes and their length) and a newline",
+        usage: "PUBB [@topic] <level> <messages> <number of bytes> [id=<producer>:<sequence>] [priority=<number>] \
+                [META] and then the bytes (before each message its length, u32; with META also its attributes and \
+                their length) and a newline",
     },
 ];
 

@@ -27,7 +27,7 @@ const PATIENCE_MIN: Duration = Duration::from_secs(10);
 #[derive(clap::Args, Debug)]
 #[group(skip)]
 pub(super) struct Args {
-    /// Post each message to this address of a web application, instead of running a command. A status of 2xx confirms it
+    /// Post each message to this web application, instead of running a command. A status of 2xx confirms it
     #[arg(long, value_name = "URL")]
     url: Option<String>,
     /// File whose first line is a secret. Each message is posted with `Authorization: Bearer` and that secret
