@@ -192,3 +192,16 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="PlimsollSchedulesLate"}', value: 1 }]
+
+  # One certificate has two weeks and five minutes left, and the other broker has none.
+  - interval: 1m
+    input_series:
+      - series: plimsoll_setup_certificate_end_timestamp_seconds{instance="a"}
+        values: 1209900x9
+      - series: plimsoll_setup_certificate_end_timestamp_seconds{instance="b"}
+        values: 0x9
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 4m, exp_samples: [] }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="PlimsollCertificateExpires", instance="a"}', value: 1 }]

@@ -159,3 +159,9 @@ groups:
         annotations:
           summary: The broker {{ $labels.instance }} has nearly no descriptors left.
           action: Raise the limit (ulimit -n, or LimitNOFILE= in its systemd unit).
+
+      - alert: PlimsollCertificateExpires
+        expr: (plimsoll_setup_certificate_end_timestamp_seconds > 0) - time() < 14 * 86400
+        annotations:
+          summary: The certificate of {{ $labels.instance }} expires within two weeks.
+          action: Renew it, and send the broker SIGHUP.

@@ -5,8 +5,10 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
 use std::path::Path;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 #[test]
@@ -55,7 +57,7 @@ fn a_directory_in_memory_is_warned_of() {
 #[test]
 fn an_interrupted_measurement_leaves_nothing_behind() {
     let data = tempfile::tempdir().unwrap();
-    let mut child = std::process::Command::new(binary())
+    let mut child = Command::new(binary())
         .args(["doctor", "--check"])
         .arg(data.path())
         .stdout(Stdio::null())
@@ -70,6 +72,59 @@ fn an_interrupted_measurement_leaves_nothing_behind() {
     kill_process(Pid::from_child(&child), Signal::INT).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(130));
     assert!(entries(data.path()).is_empty());
+}
+
+#[test]
+fn a_running_broker_is_checked_against_the_list_for_production() {
+    let (data, backups) = (tempfile::tempdir().unwrap(), tempfile::tempdir_in("/dev/shm").unwrap());
+    let checklist = || {
+        let flags = ["doctor", "--json", "--backups"].map(OsString::from);
+        let output = run(flags.into_iter().chain([backups.path().into(), data.path().into()]));
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let items = report["broker"]["items"].as_array().unwrap_or_else(|| panic!("{report}")).iter();
+        let open = items.filter(|item| item["ok"] == false);
+        Vec::from_iter(open.map(|item| format!("{}: {}", item["name"].as_str().unwrap(), item["text"])))
+    };
+    let broker = Broker::start(data.path(), &["--insecure"]);
+    let mut client = Connection::open(broker.address());
+    assert_eq!(client.ask("CREATE @mails partitions=2"), "CREATED mails");
+    assert!(client.ask("OPEN @mails#1 send start").starts_with("OPENED"));
+    let open = checklist();
+    let expected = [
+        "disk: \"if its disk is not mounted",
+        "users: ",
+        "TLS: \"--insecure",
+        "retention: \"nothing is ever removed from mails;",
+        "jobs: \"a job can hang for ever in send of mails; a job can be retried for ever in send of mails;",
+        "backups: \"found none",
+        "alerts: ",
+    ];
+    assert!(open.len() == expected.len() && open.iter().zip(expected).all(|(a, b)| a.starts_with(b)), "{open:#?}");
+    assert_eq!(client.ask("ALTER @mails retain-ms=60000 max-deliveries=5"), "ALTERED mails");
+    assert!(client.ask("CONFIGURE @mails#1 send timeout-ms=1000").starts_with("CONFIGURED"));
+    assert!(broker.stop().success());
+
+    let secrets = tempfile::tempdir().unwrap();
+    let users = secrets.path().join("users");
+    let add = "echo 'correct horse' | \"$0\" user add prometheus --users \"$1\" --observe '*'";
+    assert!(Command::new("sh").args(["-c", add]).arg(binary()).arg(&users).output().unwrap().status.success());
+    let flags = ["--require-data=on", "--users", users.to_str().unwrap(), "--http", "127.0.0.1:0"];
+    let broker = Broker::start(data.path(), &flags);
+    let operator = format!("unix:{}/socket", data.path().display());
+    assert!(run(["backup", backups.path().to_str().unwrap(), "--address", &operator]).status.success());
+    assert!(scrape(&broker, "").contains(" 401 "));
+    assert!(matches!(&checklist()[..], [only] if only.starts_with("alerts: ")));
+    assert!(scrape(&broker, "Authorization: Basic cHJvbWV0aGV1czpjb3JyZWN0IGhvcnNl\r\n").contains(" 200 "));
+    assert_eq!(checklist(), [""; 0]);
+    assert!(broker.stop().success());
+}
+
+/// The status line of a request for the metrics.
+fn scrape(broker: &Broker, headers: &str) -> String {
+    let page = broker.wait_for_line("PAGE ");
+    let mut stream = TcpStream::connect(page.split('/').nth(2).unwrap()).unwrap();
+    write!(stream, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n").unwrap();
+    BufReader::new(stream).lines().next().unwrap().unwrap()
 }
 
 /// The exit code and the report.

@@ -48,7 +48,7 @@ pub enum AtReload {
     NeedsRestart(&'static str),
 }
 
-/// The settings of a backend that the two machines of a pair should have in common.
+/// The settings of a backend that the metrics show, or that the two machines of a pair should have in common.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ProcessSettings {
     /// What identifies the authority that clients must trust for the broker's certificate. Empty: it has no TLS.
@@ -59,6 +59,17 @@ pub struct ProcessSettings {
     pub client_authorities: Vec<Vec<u8>>,
     /// Flags with their values. Each value is one word.
     pub others: Vec<(&'static str, String)>,
+    /// `None`: the backend does not tell it.
+    pub setup: Option<ProcessSetup>,
+}
+
+/// What `plimsoll doctor` asks of the process.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ProcessSetup {
+    /// It may listen for other machines without users or TLS.
+    pub is_insecure: bool,
+    /// It does not start without data.
+    pub requires_data: bool,
 }
 
 /// The type of a field.

@@ -1,5 +1,6 @@
 //! `plimsoll doctor`: measures a disk, predicts what producers will see on it, and warns of what endangers their messages.
 
+mod checklist;
 mod disk;
 mod mount;
 mod page;
@@ -33,12 +34,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use warnings::Facts;
 
-/// Measure a disk or a store, and warn of what endangers messages
+/// Measure a disk or a store, warn of what endangers messages, and check a broker's setup
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:
   plimsoll doctor
   plimsoll doctor /var/lib/plimsoll
+  plimsoll doctor /var/lib/plimsoll --backups /mnt/backup
   plimsoll doctor --json /var/lib/plimsoll
   plimsoll doctor --check /var/lib/plimsoll
   plimsoll doctor s3://bucket/prefix
@@ -46,6 +48,9 @@ Examples:
 Run it as the user that runs the broker. If DIR does not exist, the nearest directory above it is measured. A broker may be running there, \
 but then each measures less. It takes 5 seconds and at most 64 MiB, and leaves nothing behind. With --check it takes 15 seconds: it also starts \
 a broker in a temporary directory, and compares what that achieves with the prediction.
+
+If a broker runs in DIR, it also checks its setup for production: users, TLS, retention, jobs, backups, alerts, \
+upgrades and its pair. That does not change the exit code.
 
 With the address of a store it tries each kind of request that a broker needs, on an object of its own. A broker may be using the store.
 
@@ -58,6 +63,9 @@ pub(crate) struct Args {
     /// Also measure a broker, and compare it with the prediction
     #[arg(long)]
     check: bool,
+    /// The directory of the running broker's backups
+    #[arg(long, value_name = "DIR")]
+    backups: Option<PathBuf>,
     /// Print a JSON object
     #[arg(long)]
     json: bool,
@@ -122,7 +130,8 @@ fn examine(args: &Args, interrupt: &Interrupt) -> Result<bool, Failure> {
     let results = results?;
     let facts = facts(&args.dir, &directory, results.zeroed.micros(0.5)).map_err(cannot)?;
     let warnings = warnings::of(&facts);
-    let page = Page { directory: &directory, facts: &facts, results: &results, warnings: &warnings };
+    let checklist = &checklist::check(&args.dir, args.backups.as_deref());
+    let page = Page { directory: &directory, facts: &facts, results: &results, warnings: &warnings, checklist };
     let mut out = output();
     match args.json {
         true => writeln!(out, "{}", page.json())?,

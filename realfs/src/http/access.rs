@@ -2,12 +2,9 @@
 
 use super::answer::Refusal;
 use super::caller::Caller;
-use crate::server::Connector;
+use crate::server::{Connector, connect_as_operator};
 use plimsoll_client::{AsyncClient, Client, Error, Login, Options};
 use plimsoll_core::engine::access::METRICS_PEER;
-use plimsoll_core::engine::format::layout;
-use std::fs::File;
-use std::os::fd::AsRawFd;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::time::Duration;
@@ -43,6 +40,10 @@ impl Access {
         self.connector.lacks_store()
     }
 
+    pub(super) fn note_scrape(&self) {
+        self.connector.note_scrape();
+    }
+
     /// As [`Access::connect`], for a client that does not block.
     pub(super) async fn connect_async(&self, caller: &Caller) -> Result<AsyncClient, Refusal> {
         let (stream, options) = self.stream_for(caller)?;
@@ -70,11 +71,7 @@ impl Access {
     /// A connection of the process itself, for the history. Nobody has signed in for it, so it uses the operator's socket in the data
     /// directory. What it measures must be shown only to callers whom the broker answers METRICS.
     pub(super) fn open_own(&self, data: &Path) -> Result<Client, Error> {
-        // The path of the directory may be too long for the address of a socket.
-        let by_descriptor = |directory: File| {
-            UnixStream::connect(format!("/proc/self/fd/{}/{}", directory.as_raw_fd(), layout::SOCKET))
-        };
-        match File::open(data).and_then(by_descriptor) {
+        match connect_as_operator(data) {
             Ok(stream) => Client::over(stream, BROKER, options(None)),
             // Some file systems have no sockets.
             Err(_) => self.open_unknown(),

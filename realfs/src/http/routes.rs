@@ -204,7 +204,9 @@ fn page(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
 }
 
 fn metrics(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
-    Ok(Answer::new(prometheus::KIND, prometheus::write(&measured(gateway, asked, Detail::Metrics)?.all)))
+    let taken = measured(gateway, asked, Detail::Metrics)?;
+    gateway.access.note_scrape();
+    Ok(Answer::new(prometheus::KIND, prometheus::write(&taken.all)))
 }
 
 fn status_json(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {

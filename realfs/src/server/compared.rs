@@ -1,7 +1,7 @@
 //! The settings of the process that the two machines of a pair should have in common. The core compares them.
 
 use super::options::ProcessOptions;
-use plimsoll_core::engine::config::ProcessSettings;
+use plimsoll_core::engine::config::{ProcessSettings, ProcessSetup};
 use plimsoll_core::engine::settings::Unit;
 use rustls::pki_types::CertificateDer;
 use x509_cert::Certificate;
@@ -30,6 +30,7 @@ pub(super) fn settings(
             ("takeover-after", Unit::Or("off", &Unit::Milliseconds).show(options.takeover_after_ms)),
             ("require-data", switch(options.require_data)),
         ],
+        setup: Some(ProcessSetup { is_insecure: options.insecure, requires_data: options.require_data }),
     }
 }
 

@@ -655,6 +655,7 @@ impl<'a> Driver<'a> {
     fn flush(&mut self) {
         // Before the replies, because `/readyz` looks at it when its PING is answered.
         self.connector.set_lacks_store(self.broker.lacks_store());
+        self.broker.note_scrape(self.connector.last_scrape_seconds());
         let (begun_ns, mut sends) = (self.told_ns, 0);
         for _ in 0..self.backend.to_flush.len() {
             if self.told_ns >= begun_ns + STEP_NS {

@@ -2,11 +2,16 @@
 //! needs no listener.
 
 use mio::Waker;
+use plimsoll_core::engine::format::layout;
+use std::fs::File;
 use std::io;
+use std::os::fd::AsRawFd;
 use std::os::unix::net::UnixStream;
+use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::UNIX_EPOCH;
 
 /// Connects to the broker of this process.
 #[derive(Clone)]
@@ -14,6 +19,7 @@ pub(crate) struct Connector {
     new: Sender<LocalClient>,
     waker: Arc<Waker>,
     lacks_store: Arc<AtomicBool>,
+    last_scrape_seconds: Arc<AtomicU64>,
 }
 
 /// A client that has connected from inside the process.
@@ -28,7 +34,7 @@ impl Connector {
     /// A connector, and where the event loop receives the new clients.
     pub(super) fn new(waker: Arc<Waker>) -> (Connector, Receiver<LocalClient>) {
         let (new, clients) = channel();
-        (Connector { new, waker, lacks_store: Arc::default() }, clients)
+        (Connector { new, waker, lacks_store: Arc::default(), last_scrape_seconds: Arc::default() }, clients)
     }
 
     /// See [`Broker::lacks_store`](plimsoll_core::engine::broker::Broker::lacks_store).
@@ -38,6 +44,15 @@ impl Connector {
 
     pub(super) fn set_lacks_store(&self, lacks_store: bool) {
         self.lacks_store.store(lacks_store, Ordering::Relaxed);
+    }
+
+    /// A monitor has just read `/metrics`.
+    pub(crate) fn note_scrape(&self) {
+        self.last_scrape_seconds.store(UNIX_EPOCH.elapsed().map_or(0, |time| time.as_secs()), Ordering::Relaxed);
+    }
+
+    pub(super) fn last_scrape_seconds(&self) -> u64 {
+        self.last_scrape_seconds.load(Ordering::Relaxed)
     }
 
     /// Opens a connection. `peer` is the address of the person or program behind it, to be shown to people. One word.
@@ -51,4 +66,11 @@ impl Connector {
         self.waker.wake()?;
         Ok(ours)
     }
+}
+
+/// Connects to the operator's socket in a data directory.
+pub(crate) fn connect_as_operator(data: &Path) -> io::Result<UnixStream> {
+    // The path of the directory may be too long for the address of a socket.
+    let directory = File::open(data)?;
+    UnixStream::connect(format!("/proc/self/fd/{}/{}", directory.as_raw_fd(), layout::SOCKET))
 }

@@ -56,7 +56,7 @@ pub(crate) use copies::address_of;
 pub(crate) use descriptors::{DescriptorLimits, raise_limit};
 pub(crate) use directory::{Directory, is_free};
 pub(crate) use listener::lengthen_backlog;
-pub(crate) use local::Connector;
+pub(crate) use local::{Connector, connect_as_operator};
 pub(crate) use memory::budget;
 pub use options::{HttpAddress, Reload, Reloaded, ServeOptions};
 pub(crate) use options::{ProcessOptions, ReloadedSettings};

@@ -5,6 +5,7 @@
 
 use super::schedules::{DelayedSchedule, ScheduleMetrics};
 use crate::engine::api::{GroupStatus, JobCounts, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
+use crate::engine::config::ProcessSetup;
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::coordinator::TransactionStatus;
@@ -88,6 +89,7 @@ pub const SCOPES: &[Scope] = &[
     SCHEDULES_SCOPE,
     SCHEDULE_SCOPE,
     PRIORITY_SCOPE,
+    SETUP_SCOPE,
 ];
 
 const BROKER_SCOPE: Scope = Scope { name: "broker", labels: &[], metrics: || metrics_of(&broker_rows()) };
@@ -114,6 +116,7 @@ const SCHEDULE_SCOPE: Scope =
     Scope { name: "schedule", labels: &["topic", "schedule"], metrics: || metrics_of(&SCHEDULE) };
 const PRIORITY_SCOPE: Scope =
     Scope { name: "priority", labels: &["topic", "queue", "priority"], metrics: || metrics_of(&PRIORITY) };
+const SETUP_SCOPE: Scope = Scope { name: "setup", labels: &[], metrics: || metrics_of(&SETUP) };
 
 /// A metric, and how its value is found.
 type MetricRow<T> = (Metric, fn(&T) -> Value);
@@ -314,6 +317,25 @@ static SCHEDULE: [MetricRow<DelayedSchedule>; 2] = [
 
 static PRIORITY: [MetricRow<u64>; 1] =
     [row("ready_messages", Gauge, "Jobs of this priority that can be reserved now", |ready| number(*ready))];
+
+struct OfSetup {
+    process: ProcessSetup,
+    has_users: bool,
+    certificate_end_seconds: u64,
+    last_scrape_seconds: u64,
+}
+
+static SETUP: [MetricRow<OfSetup>; 5] = [
+    row("users", Gauge, "1 if clients must sign in, else 0", |of| number(of.has_users)),
+    row("insecure", Gauge, "1 with --insecure, else 0", |of| number(of.process.is_insecure)),
+    row("requires_data", Gauge, "1 with --require-data, else 0", |of| number(of.process.requires_data)),
+    row("certificate_end_timestamp_seconds", Gauge, "When the certificate expires. 0: there is none", |of| {
+        number(of.certificate_end_seconds)
+    }),
+    row("last_scrape_timestamp_seconds", Gauge, "When /metrics was last read. 0: never", |of| {
+        number(of.last_scrape_seconds)
+    }),
+];
 
 /// The metrics of a pair, for a gateway that has no broker to ask.
 pub fn of_pair(status: &PairStatus) -> Vec<Measured> {
@@ -522,6 +544,16 @@ impl MetricCollector {
         }
         if let Some(pair) = &broker.pair {
             add_pair(&mut list, pair);
+        }
+        let config = &broker.cx.config;
+        if let Some(process) = config.process.setup {
+            let setup = OfSetup {
+                process,
+                has_users: config.users.is_some(),
+                certificate_end_seconds: config.process.certificate_ends_ms.map_or(0, |ms| (ms / 1000).max(1) as u64),
+                last_scrape_seconds: broker.cx.statistics.last_scrape_seconds,
+            };
+            list.add(&SETUP_SCOPE, &[], &SETUP, &setup);
         }
         if let Some(schedules) = &broker.schedules {
             list.add(&SCHEDULES_SCOPE, &[], &SCHEDULES, schedules);

@@ -234,6 +234,11 @@ impl Broker {
         self.cx.lacks_store
     }
 
+    /// Notes when a monitor has last read the metrics, in seconds since 1970. Only the metrics show it.
+    pub fn note_scrape(&mut self, seconds: u64) {
+        self.cx.statistics.last_scrape_seconds = seconds;
+    }
+
     /// If it was started without its pair: the link addresses of the other machine. The backend tries them again and
     /// again, and says what it finds with [`LinkEvent::Probed`](crate::engine::event::LinkEvent::Probed).
     pub fn former_partner(&self) -> &[String] {

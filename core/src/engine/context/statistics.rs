@@ -14,6 +14,8 @@ pub(crate) struct Statistics {
     pub(crate) forgotten_producers: u64,
     /// Connections that were closed because clients had used up their memory.
     pub(crate) evicted_clients: u64,
+    /// When a monitor has last read the metrics, in seconds since 1970. 0: never.
+    pub(crate) last_scrape_seconds: u64,
 }
 
 impl Default for Statistics {
@@ -24,6 +26,7 @@ impl Default for Statistics {
             forced_messages: Histogram::of_counts(),
             forgotten_producers: 0,
             evicted_clients: 0,
+            last_scrape_seconds: 0,
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::super::bench::report::rounded;
 use super::super::table::Table;
+use super::checklist::{Checklist, Item};
 use super::results::{Measure, Results};
 use super::warnings::{Facts, Warning};
 use indicatif::HumanBytes;
@@ -17,6 +18,7 @@ pub(super) struct Page<'a> {
     pub(super) facts: &'a Facts,
     pub(super) results: &'a Results,
     pub(super) warnings: &'a [Warning],
+    pub(super) checklist: &'a Checklist,
 }
 
 impl Page<'_> {
@@ -51,6 +53,15 @@ impl Page<'_> {
                 "next": warning.next,
             })
         });
+        let item = |Item { name, result }: &Item| {
+            let (Ok(text) | Err(text)) = result;
+            json!({ "name": name, "ok": result.is_ok(), "text": text })
+        };
+        let broker = match self.checklist {
+            Checklist::NoBroker => Value::Null,
+            Checklist::NotChecked(reason) => json!({ "not_checked": reason }),
+            Checklist::Checked(items) => json!({ "items": Vec::from_iter(items.iter().map(item)) }),
+        };
         json!({
             "directory": self.directory.to_string_lossy(),
             "file_system": facts.mount.as_ref().map(|mount| &mount.kind),
@@ -61,6 +72,7 @@ impl Page<'_> {
             "forces": { "append": measure(&results.append), "zeroed": measure(&results.zeroed) },
             "publishing": cases.collect::<Vec<_>>(),
             "warnings": warnings.collect::<Vec<_>>(),
+            "broker": broker,
         })
     }
 
@@ -101,13 +113,33 @@ impl Page<'_> {
 
         writeln!(out)?;
         if self.warnings.is_empty() {
-            writeln!(out, "Nothing is wrong.")?;
+            let has_broker = !matches!(self.checklist, Checklist::NoBroker);
+            writeln!(out, "Nothing is wrong{}.", if has_broker { " with the disk" } else { "" })?;
         }
         for warning in self.warnings {
             let head = if warning.endangers_durability { "DANGER: " } else { "Note: " };
             for line in wrapped(&format!("{head}{} {}", warning.problem, warning.next)) {
                 writeln!(out, "{line}")?;
             }
+        }
+        self.print_checklist(out)
+    }
+
+    fn print_checklist(&self, out: &mut impl Write) -> io::Result<()> {
+        let paragraphs = match self.checklist {
+            Checklist::NoBroker => return Ok(()),
+            Checklist::NotChecked(reason) => vec![format!("The broker's setup was not checked: {reason}")],
+            Checklist::Checked(items) => {
+                let line = |Item { name, result }: &Item| match result {
+                    Ok(found) => format!("OK {name}: {found}"),
+                    Err(problem) => format!("TO DO {name}: {problem}"),
+                };
+                ["The broker's setup for production:".to_owned()].into_iter().chain(items.iter().map(line)).collect()
+            }
+        };
+        writeln!(out)?;
+        for line in paragraphs.iter().flat_map(|paragraph| wrapped(paragraph)) {
+            writeln!(out, "{line}")?;
         }
         Ok(())
     }
