@@ -1,5 +1,5 @@
 //! Shows claims on the real binary. Each case does something to `plimsoll`, and the result must be what its row in
-//! docs/evidence.md says. `tests/evidence/run` writes the rows.
+//! cases.md says. `tests/evidence/run` writes the rows.
 //!
 //! Everything that a run has printed, asked and answered is kept in `target/evidence/<case>/`. To do something between
 //! two effects, a case uses the program `plimsoll-inject`. This is `plimsoll` with a wrapper around the disk

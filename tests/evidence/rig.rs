@@ -20,7 +20,7 @@ pub(crate) struct Case {
     pub(crate) run: fn(&Run) -> String,
 }
 
-const PAGE: &str = "docs/evidence.md";
+const PAGE: &str = "tests/evidence/cases.md";
 const BEGIN: &str = "<!-- The table is made by tests/evidence/run. -->";
 const HEAD: [&str; 2] = ["| case | kind | what was done | what was observed | promises |", "|---|---|---|---|---|"];
 

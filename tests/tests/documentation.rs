@@ -167,6 +167,7 @@ pages_with_commands! {
     commands_of_partitions: "docs/partitions.md",
     commands_of_performance: "docs/performance.md",
     commands_of_power_loss: "docs/power-loss.md",
+    commands_of_production: "docs/production.md",
     commands_of_publishing: "docs/publishing.md",
     commands_of_python: "docs/python.md",
     commands_of_redis: "docs/redis.md",
