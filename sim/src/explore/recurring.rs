@@ -89,6 +89,7 @@ impl World {
         self.must_answer("P3", operator, &format!("CREATE @watched {KEEPS_ALL}"), "CREATED")?;
         self.summer_time_changes_no_count(operator)?;
         self.runs_wait_for_their_queue(operator)?;
+        self.set_back_clock_repeats_no_run()?;
         self.only_latest_run_follows_downtime()
     }
 
@@ -119,6 +120,19 @@ impl World {
         self.must_answer("P15", operator, "CONFIRM @watched work 0", "CONFIRMED")?;
         self.must_answer(PROMISE, operator, "RESERVE @watched work 9 1100 2000", "MSG 1 x\nEND 1")?;
         self.must_answer(PROMISE, operator, &set.replace("skip", "allow"), "SCHEDULE ")
+    }
+
+    /// The storm seldom sets the clock back while its schedule runs.
+    fn set_back_clock_repeats_no_run(&mut self) -> Flow {
+        self.wait(2100)?;
+        self.set_clock_by(-3000);
+        self.wait(4100)?;
+        self.history.excuses.check(PROMISE);
+        let runs = schedules::runs("watched", self.disk());
+        match runs.is_sorted_by(|(_, earlier_ms), (_, later_ms)| earlier_ms < later_ms) {
+            true => Ok(()),
+            false => fail(PROMISE, format!("the clock was set back by 3 s, and the runs are {runs:?}")),
+        }
     }
 
     fn only_latest_run_follows_downtime(&mut self) -> Flow {
