@@ -5,7 +5,7 @@ use plimsoll_tests::{assert_declared, workspace};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Condvar, Mutex};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
@@ -185,20 +185,32 @@ fn p15_an_application_that_is_down_or_refuses_all_jobs_uses_up_no_delivery() {
 
 #[test]
 fn p15_a_job_that_crashes_the_application_fails_and_those_beside_it_do_not() {
+    only_the_poison_fails("a b c", &["--jobs 4"]);
+}
+
+#[test]
+fn p15_nor_do_the_jobs_of_other_workers() {
+    only_the_poison_fails("a", &["--jobs 1", "--jobs 1"]);
+}
+
+fn only_the_poison_fails(others: &str, workers: &[&str]) {
     let mut shop = Shop::new("--max-deliveries 2 --retry 10ms");
-    shop.says("pub poison a b c");
-    let crashed = Mutex::new(None);
+    let (crashed, crash) = (Mutex::new(None), Condvar::new());
     shop.serve(move |request, _| {
-        thread::sleep(Duration::from_millis(if request.body == "poison" { 100 } else { 300 }));
-        let mut crashed = crashed.lock().unwrap();
         if request.body == "poison" {
-            *crashed = Some(Instant::now());
+            thread::sleep(Duration::from_millis(100));
+            *crashed.lock().unwrap() = Some(Instant::now());
+            crash.notify_all();
+            return "";
         }
-        if crashed.is_some_and(|at| at >= request.at) { "" } else { "200 OK" }
+        let runs = |crashed: &mut Option<Instant>| crashed.is_none_or(|at| at < request.at);
+        let time = Duration::from_millis(if request.is_job() { 600 } else { 0 });
+        if crash.wait_timeout_while(crashed.lock().unwrap(), time, runs).unwrap().1.timed_out() { "200 OK" } else { "" }
     });
-    shop.work("--jobs 4");
+    workers.iter().for_each(|flags| shop.work(flags));
+    shop.says(&format!("pub poison {others}"));
     assert!(shop.ends(0, "failed").contains("2 deliveries"));
-    for offset in 1..4 {
+    for offset in 1..=others.split(' ').count() as u64 {
         assert!(shop.ends(offset, "done").contains(" 1 delivery"), "{}", shop.log());
     }
 }

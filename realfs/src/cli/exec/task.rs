@@ -25,7 +25,7 @@ pub(crate) struct Task {
     pub(crate) name: MessageName,
     pub(crate) topic: String,
     /// The name of its partition.
-    log: String,
+    pub(crate) log: String,
     pub(crate) group: Option<String>,
     pub(crate) deliveries: Option<u64>,
     pub(crate) time_ms: Option<i64>,

@@ -12,8 +12,9 @@ pub(super) enum Verdict {
     /// The web application was not there for it, so the delivery does not count.
     Postponed {
         delay: Duration,
-        may_have_begun: bool,
     },
+    /// The web application has gone down while it may have had the job.
+    Interrupted,
 }
 
 #[derive(Debug)]

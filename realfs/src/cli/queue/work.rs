@@ -16,7 +16,7 @@ use super::super::values;
 use super::ending::{Ending, Verdict};
 use super::executor::{self, Executor};
 use super::terms::{Settings, Terms};
-use super::web_app::Turn;
+use super::web_app::{Judgement, Turn};
 use plimsoll_client::worker_policy::{
     Absence, DamageWatch, GiveBack, GiveBackKind, NoJob, Policy, Presence, Reservation, Settled, is_temporary,
 };
@@ -371,12 +371,19 @@ impl Policy for CommandPolicy<'_> {
     fn give_back(&mut self, client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
         let FinishedJob { task, ending, .. } = self.run.as_ref().expect("the job has run");
         let verdict = ending.as_ref().ok().map(|ending| ending.verdict);
-        // With this limit no job may run twice.
-        let may_repeat = self.settings.number("max-deliveries") != Some(1);
-        if let Some(Verdict::Postponed { delay, may_have_begun }) = verdict
-            && (may_repeat || !may_have_begun)
-        {
-            return Ok(GiveBack { delay_ms: ms(delay), with_reason: !self.is_broker_old, kind: GiveBackKind::Release });
+        let release =
+            |delay| GiveBack { delay_ms: ms(delay), with_reason: !self.is_broker_old, kind: GiveBackKind::Release };
+        match (verdict, &self.shared.executor) {
+            (Some(Verdict::Postponed { delay }), _) => return Ok(release(delay)),
+            // With a limit of 1 no job may run twice.
+            (Some(Verdict::Interrupted), Executor::WebApp(app))
+                if self.settings.number("max-deliveries") != Some(1) =>
+            {
+                if let Judgement::Spared { delay } = app.judge(client, task) {
+                    return Ok(release(delay));
+                }
+            }
+            _ => {}
         }
         match ending {
             Ok(Ending { summary, .. }) => {

@@ -1,8 +1,9 @@
-//! Whether the web application is up, and which job has brought it down. The slots of a worker share this.
+//! Whether the web application is up. The slots of a worker share this.
 //!
 //! While it is down, no slot reserves a job, and one at a time probes it. If it went down in the middle of some jobs,
-//! as many jobs then run one by one. So a job that crashes it uses up its own deliveries, and not those of the others.
+//! as many jobs then run one by one. So the jobs of one worker don't meet the same crash again.
 
+use super::crashes::{CrashHistory, Judgement, RunningJob};
 use plimsoll_client::Position;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
@@ -14,8 +15,6 @@ const PROBE_PAUSE_MAX: Duration = Duration::from_secs(2);
 /// The same for the delay of a job that the application has turned away. Other jobs get past it meanwhile.
 const DELAY_FIRST: Duration = Duration::from_secs(1);
 const DELAY_MAX: Duration = Duration::from_secs(300);
-/// A job that was beside others in so many crashes is blamed for the next one all the same.
-const CRASHES_MAX: u32 = 3;
 const JOBS_MAX: usize = 2000;
 
 /// What shows that the application is back.
@@ -48,22 +47,6 @@ impl Drop for Turn<'_> {
     }
 }
 
-/// A request with a job.
-pub(super) struct Attempt<'a> {
-    health: &'a Health,
-    /// `None`: another one was under way at its beginning.
-    number: Option<u64>,
-}
-
-impl Attempt<'_> {
-    /// Returns whether no other one was under way meanwhile.
-    pub(super) fn end(self) -> bool {
-        let mut state = self.health.state();
-        state.under_way -= 1;
-        self.number == Some(state.attempts)
-    }
-}
-
 /// From the first failure until the application answers for a job.
 struct Outage {
     since: Instant,
@@ -73,7 +56,7 @@ struct Outage {
 
 #[derive(Default)]
 struct JobHistory {
-    crashes: u32,
+    crashes: CrashHistory,
     refusals: u32,
 }
 
@@ -87,8 +70,6 @@ struct State {
     turns: usize,
     /// So many turns are given one at a time.
     lone_turns: usize,
-    attempts: u64,
-    under_way: usize,
     jobs: BTreeMap<Position, JobHistory>,
 }
 
@@ -104,8 +85,6 @@ impl Health {
             has_confirmed: false,
             turns: 0,
             lone_turns: 0,
-            attempts: 0,
-            under_way: 0,
             jobs: BTreeMap::new(),
         }))
     }
@@ -140,15 +119,8 @@ impl Health {
         self.state().has_confirmed
     }
 
-    /// `None`: the application is down.
-    pub(super) fn begin_attempt(&self) -> Option<Attempt<'_>> {
-        let mut state = self.state();
-        if state.needs.is_some() {
-            return None;
-        }
-        state.attempts += 1;
-        state.under_way += 1;
-        Some(Attempt { health: self, number: (state.under_way == 1).then_some(state.attempts) })
+    pub(super) fn is_down(&self) -> bool {
+        self.state().needs.is_some()
     }
 
     /// A probe has succeeded.
@@ -182,14 +154,12 @@ impl Health {
         state.needs.is_none() && state.outage.take().is_some()
     }
 
-    /// The application has gone down during this job. Returns whether that counts as the job's failure.
-    pub(super) fn blames(&self, job: Position, was_alone: bool) -> bool {
+    /// The application has gone down during this job, and perhaps during those others.
+    pub(super) fn judge(&self, job: Position, others: Vec<RunningJob>) -> Judgement {
         let mut state = self.state();
-        let history = state.history_of(job);
-        let is_blamed = history.crashes >= if was_alone { 1 } else { CRASHES_MAX };
-        history.crashes = if is_blamed { 1 } else { history.crashes + 1 };
-        state.lone_turns += usize::from(!is_blamed);
-        is_blamed
+        let judgement = state.history_of(job).crashes.judge(others, Instant::now());
+        state.lone_turns += usize::from(judgement != Judgement::Blamed);
+        judgement
     }
 
     /// The application has turned this job away. Returns its delay.

@@ -1,9 +1,11 @@
 //! `queue work --url`: posts each job to a web application, whose status confirms it.
 
+mod crashes;
 mod exchange;
 mod health;
 mod request;
 
+pub(super) use crashes::Judgement;
 pub(super) use health::Turn;
 
 use super::super::exec::Task;
@@ -11,9 +13,11 @@ use super::super::failure::{Failure, complain};
 use super::super::signals::StopRequests;
 use super::ending::{Ending, Verdict};
 use crate::{escape, text};
+use crashes::JobName;
 use exchange::{Answer, Endpoint};
 use health::{Health, Next, Probe};
 use hyper::header::HeaderValue;
+use plimsoll_client::Client;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
@@ -100,38 +104,46 @@ impl WebApp {
 
     /// Posts a job, and waits for the whole response, or until its lease is lost.
     pub(super) fn post(&self, task: &Task, is_lost: impl Fn() -> bool) -> Ending {
-        let at_once = |may_have_begun| Verdict::Postponed { delay: Duration::ZERO, may_have_begun };
+        let at_once = Verdict::Postponed { delay: Duration::ZERO };
         // The slot may have waited for this job since before the outage.
-        let Some(attempt) = self.health.begin_attempt() else {
-            return Ending::new(at_once(false), "the application is down".to_owned());
-        };
+        if self.health.is_down() {
+            return Ending::new(at_once, "the application is down".to_owned());
+        }
         let request = request::post(&self.endpoint, task, self.authorization.clone());
         let answer = self.endpoint.send(request, || is_lost() || self.stop_requests.is_hurried());
-        let was_alone = attempt.end();
         let status = if let Answer::Response { status, .. } = answer { Some(status) } else { None };
         let reason = answer.describe();
         let verdict = match answer {
             Answer::Abandoned => Verdict::Failed,
             Answer::Unreachable(_) => {
                 self.note_down(Probe::Connect, &reason, None);
-                at_once(false)
+                at_once
             }
             Answer::Response { status: 200..=299, .. } => self.note_answer(task, Verdict::Done),
             Answer::Response { status, .. } if self.reject_on.contains(&status) => {
                 self.note_answer(task, Verdict::Rejected)
             }
-            // A proxy says that its application is gone. Whether this job is the cause shows when it runs alone.
+            // A proxy says that its application is gone.
             Answer::Broken(_) | Answer::Response { status: 502 | 504, .. } => {
                 self.note_down(Probe::Request, &reason, None);
-                if self.health.blames(task.position, was_alone) { Verdict::Failed } else { at_once(true) }
+                Verdict::Interrupted
             }
             Answer::Response { status, retry_after, .. } if self.refuses_all_jobs(status) => {
                 self.note_down(Probe::Request, &format!("{reason}{}", advice(status)), retry_after);
-                Verdict::Postponed { delay: self.health.postpone(task.position), may_have_begun: false }
+                Verdict::Postponed { delay: self.health.postpone(task.position) }
             }
             Answer::Response { .. } => self.note_answer(task, Verdict::Failed),
         };
         Ending { status, summary: escape::text(&reason), ..Ending::new(verdict, reason) }
+    }
+
+    /// Decides whether a job is to blame for the crash that has interrupted it. The worker must still have its lease.
+    pub(super) fn judge(&self, client: &mut Client, task: &Task) -> Judgement {
+        let (queue, offset) = (task.group.clone().unwrap_or_default(), task.position.offset);
+        let own = JobName { log: task.log.clone(), queue, offset };
+        let judgement = self.health.judge(task.position, crashes::other_running_jobs(client, &task.topic, &own));
+        thread::sleep(crashes::GRACE);
+        judgement
     }
 
     /// Whether this status is about the application or the worker's flags, and not about the job.
@@ -153,7 +165,7 @@ impl WebApp {
     fn note_down(&self, probe: Probe, why: &str, retry_after: Option<Duration>) {
         if self.health.note_down(probe, why, retry_after) {
             let (url, why) = (&self.endpoint.url, escape::text(why));
-            complain("queue work", format_args!("{url}: {why}; its jobs wait, and use up no deliveries"));
+            complain("queue work", format_args!("{url}: {why}; jobs wait until it takes them"));
         }
     }
 }
