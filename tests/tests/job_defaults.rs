@@ -240,7 +240,10 @@ fn p26_a_limit_is_shown_and_a_worker_with_wait_outlasts_it() {
         r#"{"settings":{"rate":1}}"#,
     );
     assert_eq!(put.0, 409);
-    says("queue alter q @t --rate 1 --rate-period 1h");
+    assert!(says("queue alter q @t --rate 1/h --rate-period 1m").contains("leave out --rate-period"));
+    assert!(says("queue alter q @t --rate 1/often").contains("its period must be a time"));
+    says("queue alter q @t --rate 1/h");
+    assert!(says("queue settings q @t").contains("rate-period     1h"));
     says("pub @t a b c d");
     assert!(says("queue work q @t --exec true --count 1").starts_with("1 confirmed"));
     let list = says("queue list @t");

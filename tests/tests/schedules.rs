@@ -31,6 +31,18 @@ fn p27_a_worker_gets_the_runs_of_a_schedule_and_a_backup_has_it_as_a_named_featu
         ("schedule run beat @t", "published job 1:"),
         (&format!("backup {}", text(&backup)), ""),
         ("schedule delete beat @t", "deleted beat of t"),
+        ("schedule set once @t --cron @yearly --overlap skip --priority 1", "set once of t"),
+        ("schedule run once @t", "published job 1:"),
+        ("schedule run once @t", "work queue q has not finished its last job"),
+        ("schedule set lost --cron @yearly", "for work queues elsewhere, add @t"),
+        ("schedule set bare @t --cron 0 3 * * * body", "put the pattern and the body in quotes"),
+        ("queue alter q --rate 5", "for work queues elsewhere, add @t"),
+        ("queue work q @t --exec cat --rate 5", "queue alter QUEUE --rate"),
+        ("pub --priority 1 body", "name the topic that has them"),
+        ("topic alter t --partitions 3", "each partition is a priority, so it now has 3"),
+        ("topic alter t --priorities default", "altered t"),
+        ("schedule list", "once of t: its topic no longer has priority 1"),
+        ("topic alter t --priorities 3", "keys no longer choose them"),
     ] {
         let said = says(broker.address(), words);
         assert!(said.contains(part), "{words}: {said}");
@@ -44,6 +56,17 @@ fn p27_a_worker_gets_the_runs_of_a_schedule_and_a_backup_has_it_as_a_named_featu
     }
     let broker = Broker::start(&restored, &[]);
     assert!(says(broker.address(), "schedule list").contains("beat  * * * * * *  UTC   paused"));
+}
+
+#[test]
+fn a_publish_to_a_priority_that_is_not_there_makes_no_topic_unnoticed() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &["--auto-create"]);
+    says(broker.address(), "topic create mails --priorities 3");
+    assert!(says(broker.address(), "pub @mails#3 body").contains("has the priorities 0 to 2, not 3"));
+    says(broker.address(), "topic create plain");
+    assert!(says(broker.address(), "pub @plain#2 body").contains("1 message DURABLE"));
+    broker.wait_for_line("WARN message=plain has no partition 2");
 }
 
 #[test]
@@ -80,6 +103,7 @@ fn the_api_sets_runs_and_deletes_a_schedule_and_publishes_with_a_priority() {
     }
     assert_eq!(call("PUT", "schedules/other", json!({"cron": "3", "value": ""})).0, 400);
     assert_eq!(call("PATCH", "schedules/new%20year", json!({"paused": true})).1["paused"], true);
+    assert_eq!(request(&page, "POST /v1/topics/t/schedules/new%20year/run", &[("Idempotency-Key", "a")], "").0, 400);
     assert_eq!(call("POST", "schedules/new%20year/run", json!({})).1["position"], "1:0");
     let listed: Value = serde_json::from_str(&get(&page, "/v1/schedules?topic=t")).unwrap();
     assert_eq!([&listed["schedules"][0]["name"], &listed["schedules"][0]["job"]], ["new year", "1:0"]);

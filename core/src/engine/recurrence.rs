@@ -61,8 +61,12 @@ impl Recurrence {
         }
         let parser = CronParser::builder().seconds(Seconds::Optional).year(Year::Disallowed);
         let cron = parser.fixed_time_rule(FixedTimeRule::NoWildcard).build().parse(pattern).map_err(|error| {
+            if pattern.starts_with('@') {
+                return format!("{pattern:.60?} is not @hourly, @daily, @weekly, @monthly or @yearly; or {EXAMPLE}");
+            }
             let reason = error.to_string();
-            format!("the cron pattern is wrong ({:.200}); {EXAMPLE}", reason.trim_end_matches('.'))
+            let reason = reason.split_once(": ").map_or(&*reason, |(_, reason)| reason).trim_end_matches('.');
+            format!("{} is wrong ({reason:.200}); {EXAMPLE}", wrong_field(pattern))
         })?;
         Ok(Recurrence { cron, zone: zones.get(zone)? })
     }
@@ -95,6 +99,21 @@ impl Recurrence {
     fn start<'a>(&self, time_ms: i64, lookups: &'a Cell<u32>) -> Option<BoundedTime<'a>> {
         Some(BoundedTime { time: ZonedDateTime::new(whole_second(time_ms)?, self.zone.clone()), lookups })
     }
+}
+
+/// Names the first field that is wrong by itself, with its range. The parser's errors name none.
+fn wrong_field(pattern: &str) -> String {
+    const FIELDS: [&str; 6] =
+        ["second (0-59)", "minute (0-59)", "hour (0-23)", "day (1-31)", "month (1-12)", "weekday (0-7)"];
+    let first = FIELDS.len() - pattern.split_whitespace().count();
+    for (at, field) in (first..).zip(pattern.split_whitespace()) {
+        let mut alone = ["*"; FIELDS.len()];
+        alone[at] = field;
+        if CronParser::builder().seconds(Seconds::Required).build().parse(&alone.join(" ")).is_err() {
+            return format!("{field:.60?} as the {} of the cron pattern", FIELDS[at]);
+        }
+    }
+    "the cron pattern".into()
 }
 
 /// `2027-01-06T02:00:00Z`.
@@ -189,8 +208,9 @@ mod tests {
         for (pattern, zone, expected) in [
             ("0 3 * *", "UTC", "5 fields"),
             ("0 0 3 * * * 2027", "UTC", "5 fields"),
-            ("0 24 * * *", "UTC", "0 3 * * *"),
-            ("@reboot", "UTC", "not supported"),
+            ("0 24 * * *", "UTC", "\"24\" as the hour (0-23)"),
+            ("@reboot", "UTC", "is not @hourly"),
+            ("@every 5s", "UTC", "0 3 * * *"),
             ("0 3 * * *", "Berlin", "Europe/Berlin"),
             ("0 3 * * *", "Etc/Unknown", "no time zone"),
         ] {

@@ -146,7 +146,8 @@ requests! {
         change_schedule(topic, &[Word::Name(name), Word::Text("resume")])
     }
 
-    /// Publishes its job now, even if it is paused or its previous job is unfinished. Its times stay as they are.
+    /// Publishes its job now, even if it is paused. Its times stay as they are. If it skips overlaps and its previous
+    /// job is unfinished, the error is `GroupBusy`.
     fn run_schedule(topic: Option<&str>, name: &str) -> Receipt {
         run_schedule(topic, name)
     }

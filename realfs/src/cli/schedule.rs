@@ -4,7 +4,7 @@ use super::connection::{Connection, topic_name};
 use super::failure::{Failure, complain, exit_code, output, say};
 use super::shown::Shown;
 use super::table::{Column, Table, When};
-use super::{escape, time, topic_names, values};
+use super::{escape, hints, time, topic_names, values};
 use crate::schedule_json::{Overlap, ShownSchedule};
 use clap::Subcommand;
 use clap::builder::NonEmptyStringValueParser;
@@ -130,6 +130,8 @@ fn set(args: &SetArgs) -> Result<(), Failure> {
     if topic == DEFAULT_TOPIC && !args.body.is_empty() && client.partitions(&args.body).is_ok() {
         let what = format!("\"{}\" is taken as the body of a job for the topic default", args.body);
         complain("schedule set", format_args!("warning: {what}; a topic is written @{}", args.body));
+    } else {
+        hints::tell_if_without_queues(&mut client, "schedule set", topic);
     }
     if args.json {
         return say(escape::json(&serde_json::to_value(ShownSchedule::changed(&schedule))?));

@@ -218,6 +218,11 @@ fn create(args: &CreateArgs) -> Result<(), Failure> {
     }
 }
 
+fn has_priorities(client: &mut Client, topic: &str) -> Result<bool, Error> {
+    let wanted = Setting::Priorities.definition().name;
+    Ok(client.settings(Some(topic))?.iter().any(|(name, value, _)| name == wanted && value != "0"))
+}
+
 fn alter(args: &AlterArgs) -> Result<(), Failure> {
     if args.words.0.is_empty() {
         let flags = flags().map(|flag| format!("--{}", flag.name)).collect::<Vec<_>>().join(", ");
@@ -227,6 +232,7 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
     let counts = [Setting::Partitions, Setting::Priorities].map(|setting| setting.definition().name);
     let sets_partitions = args.words.0.iter().any(|(name, _)| counts.contains(name));
     let count_before = if sets_partitions { client.partitions(&args.topic)?.len() } else { 0 };
+    let had_priorities = sets_partitions && has_priorities(&mut client, &args.topic)?;
     client.alter(&args.topic, &args.words.0)?;
     if sets_partitions {
         let logs = client.partitions(&args.topic)?;
@@ -236,6 +242,15 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
         }
         warn_of_missing_queues(&mut client, &args.topic)?;
         warn_of_missing_groups(&mut client, &args.topic)?;
+        match (had_priorities, has_priorities(&mut client, &args.topic)?) {
+            (false, true) if count_before > 1 => {
+                complain("topic alter", "warning: its partitions are priorities now, and keys no longer choose them");
+            }
+            (true, true) if logs.len() > count_before => {
+                complain("topic alter", format_args!("each partition is a priority, so it now has {}", logs.len()));
+            }
+            _ => {}
+        }
     }
     say(format_args!("altered {}", args.topic))
 }

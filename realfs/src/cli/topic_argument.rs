@@ -30,14 +30,21 @@ pub(super) fn expand(root: &mut Command, mut arguments: Vec<OsString>) -> Vec<Os
     arguments
 }
 
-/// Adds a tip to the error about a bare word, which was most likely meant as the topic or the data directory.
+/// Adds a tip to the error about a bare word, which was most likely meant as the topic or the data directory,
+/// and to that about a flag which belongs to another command.
 pub(super) fn suggest_flag(root: &Command, arguments: &[OsString], error: &mut clap::Error) {
     let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidArg) else { return };
-    if error.kind() != ErrorKind::UnknownArgument || word.starts_with(['-', '@']) {
+    let command = arguments.iter().skip(1).fold(root, |command, word| command.find_subcommand(word).unwrap_or(command));
+    let is_limit = command.get_name() == "work" && ["--rate", "--rate-period", "--concurrency"].contains(&&word[..]);
+    if error.kind() != ErrorKind::UnknownArgument || (word.starts_with(['-', '@']) && !is_limit) {
         return;
     }
-    let command = arguments.iter().skip(1).fold(root, |command, word| command.find_subcommand(word).unwrap_or(command));
     let tip = match (flag(command, "--topic"), flag(command, "--data")) {
+        _ if is_limit => format!("a limit holds for all workers: 'plimsoll queue alter QUEUE {word} …'"),
+        _ if flag(command, "--cron").is_some() => {
+            "put the pattern and the body in quotes, and write the topic with @: NAME @TOPIC --cron '0 3 * * *' 'BODY'"
+                .into()
+        }
         (Some(_), _) => format!("a topic is written '@{}'", escape::text(word)),
         (None, Some(_)) => format!("a data directory is written '--data {}'", escape::text(word)),
         (None, None) => return,

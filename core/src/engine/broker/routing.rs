@@ -14,6 +14,7 @@ use crate::engine::commit_log::NotBegun;
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::effect::ConnectionId;
+use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::schedule::ScheduleKey;
@@ -377,10 +378,24 @@ impl Broker {
     /// Begins to create the missing topic of a publish. `None`: the settings don't allow that.
     fn auto_create(&mut self, op: &Operation, name: &str, settings: Settings) -> Option<HandlerResult> {
         let Broker { cx, partitions, catalogue, .. } = self;
-        if cx.config.auto_create {
-            return Some(catalogue.begin_topic(cx, partitions, name, settings, op.caller.address()));
+        if !(cx.config.auto_create || (op.is_for_streams && cx.config.auto_create_streams)) {
+            return None;
         }
-        (op.is_for_streams && cx.config.auto_create_streams).then(|| self.create_if_allowed(op, name, settings))
+        if let Err(error) = partitions.check_not_a_priority(name) {
+            return Some(Err(error));
+        }
+        // Released programs may have streams such as `room` and `room#2`, so this is not refused.
+        if let Some((topic, index)) = names::split_partition(name).filter(|(topic, _)| partitions.topic(topic).is_ok())
+        {
+            let topic = names::unescape(topic);
+            let warning =
+                format!("{topic} has no partition {index}, so a client makes {topic}#{index} a topic of its own");
+            cx.report("WARN", [("message", FieldValue::Text(warning))]);
+        }
+        Some(match cx.config.auto_create {
+            true => catalogue.begin_topic(cx, partitions, name, settings, op.caller.address()),
+            false => self.create_if_allowed(op, name, settings),
+        })
     }
 
     fn create_if_allowed(&mut self, op: &Operation, name: &str, settings: Settings) -> HandlerResult {

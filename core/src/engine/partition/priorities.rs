@@ -7,6 +7,7 @@ use super::{Partition, Partitions};
 use crate::engine::api::Publish;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
+use crate::engine::format::layout::DEFAULT_TOPIC;
 use crate::engine::format::names;
 use crate::engine::operation::WakeCondition;
 use crate::engine::settings::{Change, Setting, Settings};
@@ -48,9 +49,18 @@ impl Partitions {
             _ if count > 0 => format!("topic {name} has the priorities 0 to {}, not {priority}", count - 1),
             Some(own) if own == priority => return Ok(()),
             Some(own) => format!("{name} is the partition for priority {own}, not {priority}; name its topic"),
+            None if name == DEFAULT_TOPIC => format!("topic {name} has no priorities; name the topic that has them"),
             None => format!("topic {name} has no priorities; give it some with plimsoll topic alter --priorities"),
         };
         Err(RequestError::new(Code::BadRequest, format!("{reason}; nothing was stored")))
+    }
+
+    /// Fails if the name of a missing topic was meant as a priority that its topic lacks. No worker would get that job.
+    pub(crate) fn check_not_a_priority(&self, name: &str) -> Result<(), RequestError> {
+        match names::split_partition(name) {
+            Some((topic, index)) if self.priorities_of(topic) > 0 => self.check_priority(topic, index),
+            _ => Ok(()),
+        }
     }
 
     /// The partition that takes a publish to this name, with a priority that was checked.

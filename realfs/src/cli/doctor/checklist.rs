@@ -75,6 +75,7 @@ fn ask(mut client: Client, data: &Path, backups: Option<&Path>) -> Result<Checkl
         ("alerts", alerts(&metrics)),
         ("upgrades", upgrades(&version)),
     ];
+    results.extend(metrics.of("schedules").next().map(|_| ("schedules", schedules(&metrics))));
     results.extend(metrics.of("pair").next().map(|status| ("pair", pair(status, &metrics))));
     Ok(Checklist::Checked(results.into_iter().map(|(name, result)| Item { name, result }).collect()))
 }
@@ -193,6 +194,18 @@ fn jobs(client: &mut Client, metrics: &Metrics, owners: &Owners) -> Result<Resul
         true => metrics.check_complete().map(|()| "every work queue has a timeout, and limits deliveries".into()),
         false => Err(format!("{}; give plimsoll queue alter a --timeout and --max-deliveries", problems.join("; "))),
     })
+}
+
+fn schedules(metrics: &Metrics) -> Result<String, String> {
+    let name = |of: &Measured| ["schedule", "topic"].map(|label| value(of, label).unwrap_or_default()).join(" of ");
+    let delayed = BTreeSet::from_iter(metrics.of("schedule").map(name));
+    if !delayed.is_empty() {
+        return Err(format!("runs of {} wait or are skipped; see plimsoll schedule list", list(&delayed)));
+    }
+    if metrics.number("schedules", "late") > Some(0) || metrics.number("schedules", "damaged") > Some(0) {
+        return Err("some can't run; see plimsoll schedule list".into());
+    }
+    Ok("all run at their times".into())
 }
 
 fn newest_backup(data: &Path, backups: Option<&Path>) -> Result<String, String> {

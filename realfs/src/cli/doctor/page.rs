@@ -113,8 +113,7 @@ impl Page<'_> {
 
         writeln!(out)?;
         if self.warnings.is_empty() {
-            let has_broker = !matches!(self.checklist, Checklist::NoBroker);
-            writeln!(out, "Nothing is wrong{}.", if has_broker { " with the disk" } else { "" })?;
+            writeln!(out, "Nothing is wrong with the disk.")?;
         }
         for warning in self.warnings {
             let head = if warning.endangers_durability { "DANGER: " } else { "Note: " };
@@ -127,7 +126,7 @@ impl Page<'_> {
 
     fn print_checklist(&self, out: &mut impl Write) -> io::Result<()> {
         let paragraphs = match self.checklist {
-            Checklist::NoBroker => return Ok(()),
+            Checklist::NoBroker => vec!["No broker serves from this directory, so no setup was checked.".to_owned()],
             Checklist::NotChecked(reason) => vec![format!("The broker's setup was not checked: {reason}")],
             Checklist::Checked(items) => {
                 let line = |Item { name, result }: &Item| match result {

@@ -5,11 +5,11 @@ use super::super::place::{TopicAddress, each_partition};
 use super::super::positions::Bound;
 use super::super::seek::seek_to;
 use super::super::table::Table;
-use super::super::{escape, partitions, values};
+use super::super::{escape, hints, partitions, values};
 use crate::queue_settings::with_defaults;
 use clap::{Arg, ArgMatches, Command};
 use plimsoll_client::{Client, Code, Error, SeekTo};
-use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
+use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting};
 use serde_json::{Map, Value, json};
 use std::io::Write;
 
@@ -18,6 +18,7 @@ use std::io::Write;
 #[command(after_help = "\
 Examples:
   plimsoll queue create mails --topic orders --retry 10s --max-deliveries 5 --order key
+  plimsoll queue create mails --topic orders --concurrency 2 --rate 100/min
   plimsoll queue create again --topic orders --from time=2027-01-05T18:00
 
 A queue that exists stays as it is, but partitions that lack it get it. If it has other settings than these, nothing \
@@ -79,7 +80,9 @@ pub(super) struct ShowArgs {
 
 /// The settings that were named, with their values as a request has them.
 #[derive(Debug)]
-struct Flags(Vec<(&'static QueueDefinition, String)>);
+struct Flags(Vec<NamedValue>);
+
+type NamedValue = (&'static QueueDefinition, String);
 
 /// The word that removes a setting.
 const UNSET: &str = "default";
@@ -94,8 +97,9 @@ impl clap::Args for Flags {
     fn augment_args(command: Command) -> Command {
         command.args(QUEUE_SETTINGS.iter().map(|row| {
             let read = move |text: &str| match text {
-                UNSET => Ok(UNSET.to_owned()),
-                _ => values::number(row.unit, &(0..=row.max), text).map(|value| row.show(value)),
+                UNSET => Ok(Vec::from([(row, UNSET.to_owned())])),
+                _ if row.setting == QueueSetting::Rate && text.contains('/') => rate_with_period(text),
+                _ => Ok(Vec::from([named_value(row, text)?])),
             };
             Arg::new(row.flag)
                 .long(row.flag)
@@ -112,14 +116,32 @@ impl clap::Args for Flags {
 
 impl clap::FromArgMatches for Flags {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Flags, clap::Error> {
-        let named = QUEUE_SETTINGS.iter().filter_map(|row| Some((row, matches.get_one::<String>(row.flag)?.clone())));
-        Ok(Flags(named.collect()))
+        let given = QUEUE_SETTINGS.iter().filter_map(|row| matches.get_one::<Vec<NamedValue>>(row.flag));
+        let named = Vec::from_iter(given.flatten().cloned());
+        if named.iter().filter(|(row, _)| row.setting == QueueSetting::RatePeriodMs).count() > 1 {
+            let sentence = "--rate has a period already; leave out --rate-period\n";
+            return Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, sentence));
+        }
+        Ok(Flags(named))
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
         *self = Flags::from_arg_matches(matches)?;
         Ok(())
     }
+}
+
+fn named_value(row: &'static QueueDefinition, text: &str) -> Result<NamedValue, String> {
+    Ok((row, row.show(values::number(row.unit, &(0..=row.max), text)?)))
+}
+
+/// Reads `100/5m` or `100/min` as two settings.
+fn rate_with_period(text: &str) -> Result<Vec<NamedValue>, String> {
+    let row = |setting: QueueSetting| &QUEUE_SETTINGS[setting as usize];
+    let (count, period) = text.split_once('/').unwrap_or_default();
+    let period = if period.starts_with(char::is_alphabetic) { format!("1{period}") } else { period.to_owned() };
+    let period = named_value(row(QueueSetting::RatePeriodMs), &period).map_err(|why| format!("its period {why}"))?;
+    Ok(Vec::from([named_value(row(QueueSetting::Rate), count)?, period]))
 }
 
 /// A value of a request or a reply, as its flag takes it.
@@ -194,9 +216,9 @@ pub(super) fn alter(args: &AlterArgs) -> Result<(), Failure> {
         return Err(Failure::Usage(format!("name a setting to change: {all}")));
     }
     let words: Vec<(&str, &str)> = flags.words().collect();
-    each_partition(&mut at.connection.connect()?.with_partitions(), &at.topic, |client, name| {
-        client.configure(Some(name), group, &words)
-    })?;
+    let mut client = at.connection.connect()?.with_partitions();
+    hints::tell_if_without_queues(&mut client, "queue alter", &at.topic);
+    each_partition(&mut client, &at.topic, |client, name| client.configure(Some(name), group, &words))?;
     say(format_args!("altered work queue {group} of {}", at.topic))
 }
 

@@ -180,6 +180,10 @@ pub(super) struct ScheduleRun {
     request_body = RunSchedule
 )]
 pub(super) async fn run(call: Call) -> Result<Json<ScheduleRun>, Refusal> {
+    if call.id(None).is_some() {
+        let sentence = "a run takes no Idempotency-Key; to store a job once, post it to the topic's messages";
+        return Err(Refusal::new(StatusCode::BAD_REQUEST, sentence));
+    }
     if !call.asked.body.is_empty() {
         let Object(RunSchedule {}) = call.body()?;
     }

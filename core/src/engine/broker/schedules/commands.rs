@@ -1,6 +1,6 @@
 //! SCHEDULE: sets, pauses, resumes, runs and deletes a schedule.
 
-use super::runs::{SCHEDULE_WORK, job_of};
+use super::runs::{SCHEDULE_WORK, blocking_queue, job_of};
 use super::table::{AT_ONCE, memory_of};
 use super::{Scheduling, has_lost_topic};
 use crate::engine::api::{Level, PartitionLabel, Reply, ScheduleCommand, ScheduleView};
@@ -170,6 +170,15 @@ impl Scheduling<'_> {
 
     /// It is answered as a publish.
     fn run_now(&mut self, op: &Operation, key: &ScheduleKey, before: Schedule) -> Result<Outcome, NotBegun> {
+        // The schedule remembers only its latest job, so later runs would overlap the earlier one too.
+        if let Some(queue) = blocking_queue(self.partitions, key, &before) {
+            let sentence = format!(
+                "schedule {} skips overlaps, and work queue {queue} has not finished its last job; wait for that, or \
+                 publish the job yourself",
+                key.name
+            );
+            return Err(RequestError::new(Code::GroupBusy, sentence).into());
+        }
         let job = job_of(key, &before.definition, self.now_ms(), false);
         let (id, offset) = self.publish(key, before, &job)?;
         audit_schedule(self.cx, &op.caller, "SCHEDULE_RUN", key, None);

@@ -109,6 +109,9 @@ impl Scheduling<'_> {
             let ((index, offset), queue) = (schedule.job?, names::unescape(&queue));
             Some(format!("runs are skipped until work queue {queue} has finished job {index}:{offset}"))
         });
+        let priority = schedule.definition.priority;
+        let has_lost_priority = priority > 0 && priority >= self.partitions.priorities_of(&key.topic);
+        let problem = problem.or(has_lost_priority.then(|| format!("its topic no longer has priority {priority}")));
         let may = |right| self.cx.allows(op, right, &key.topic);
         let (problem, shows_message) =
             (problem.filter(|_| !schedule.is_paused), may(Right::Consume) || may(Right::Manage));

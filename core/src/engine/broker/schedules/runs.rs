@@ -204,7 +204,7 @@ impl Scheduling<'_> {
             return Some(self.now_ms() + RETRY_MS_MAX);
         }
         if !self.schedules.table.entry(key).is_topic_deleted {
-            self.report("SCHEDULE_REMOVED", key, "its topic was deleted or lost before the start");
+            self.report("SCHEDULE_REMOVED", key, "its topic no longer exists");
         }
         self.schedules.table.remove(key);
         None
