@@ -66,14 +66,14 @@ fn a_publish_to_a_priority_that_is_not_there_makes_no_topic_unnoticed() {
     assert!(says(broker.address(), "pub @mails#3 body").contains("has the priorities 0 to 2, not 3"));
     says(broker.address(), "topic create plain");
     assert!(says(broker.address(), "pub @plain#2 body").contains("1 message DURABLE"));
-    broker.wait_for_line("WARN message=plain has no partition 2");
+    broker.wait_for_line("WARN plain has no partition 2");
 }
 
 #[test]
 fn the_library_lists_more_than_a_page_and_keeps_every_byte_of_the_largest_job() {
     let data = tempfile::tempdir().unwrap();
     let broker = Broker::start(data.path(), &[]);
-    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap().with_causes();
     let value = Vec::from_iter((0..=255).cycle().take(64 << 10));
     client.set_schedule(None, "a b\n%", &Recurring::new("@yearly", &value)).unwrap();
     for number in 0..250 {
@@ -103,7 +103,8 @@ fn the_api_sets_runs_and_deletes_a_schedule_and_publishes_with_a_priority() {
     }
     assert_eq!(call("PUT", "schedules/other", json!({"cron": "3", "value": ""})).0, 400);
     assert_eq!(call("PATCH", "schedules/new%20year", json!({"paused": true})).1["paused"], true);
-    assert_eq!(request(&page, "POST /v1/topics/t/schedules/new%20year/run", &[("Idempotency-Key", "a")], "").0, 400);
+    let headers = [("Content-Type", "application/json"), ("Idempotency-Key", "a")];
+    assert_eq!(request(&page, "POST /v1/topics/t/schedules/new%20year/run", &headers, "{}").0, 400);
     assert_eq!(call("POST", "schedules/new%20year/run", json!({})).1["position"], "1:0");
     let listed: Value = serde_json::from_str(&get(&page, "/v1/schedules?topic=t")).unwrap();
     assert_eq!([&listed["schedules"][0]["name"], &listed["schedules"][0]["job"]], ["new year", "1:0"]);

@@ -285,9 +285,9 @@ impl World {
         self.strike(Hazard::Clock, format_args!("the clock is set by {by_ms} ms"));
         self.machine.now.wall_ms += by_ms;
         self.has_right_clock = false;
-        // The broker takes only a jump of over a minute for downtime.
+        // The broker takes only a jump of over a minute for downtime, which lasts until it looks at the clock again.
         if by_ms.abs() > 60_000 {
-            self.history.timetable.begins_anew(self.machine.now.wall_ms, self.machine.now.wall_ms);
+            self.history.timetable.begins_anew(self.machine.now.wall_ms, self.machine.now.wall_ms + 5000);
         }
         self.history.clock_went_back((-by_ms).max(0));
         self.history.wall_ms = self.machine.now.wall_ms;

@@ -49,5 +49,6 @@ fn the_page_sets_runs_pauses_and_deletes_a_schedule() {
     fits(&mut browser);
     browser.value("location.hash = ''");
     browser.wait_for_text("Skipped runs");
-    assert_eq!(browser.errors(), [""; 0]);
+    // The browser logs the refusal of the first pattern.
+    assert!(matches!(&browser.errors()[..], [only] if only.contains("status of 400")));
 }
