@@ -65,6 +65,14 @@ def franz(program: str = "group", folder: Path = HERE, version: str = FRANZ) -> 
     return installed(f"franz-go-{program}", version, folder / f"{program}.go", {}, commands) / program
 
 
+def franz_program(program: str, files: list[Path]) -> Path:
+    """The same, of several files."""
+    sources = {path.name: path.read_text() for path in files}
+    commands = [f"go mod init {program}", f"go get github.com/twmb/franz-go/pkg/kgo@v{FRANZ}",
+                f"go build -o {program} {' '.join(sources)}"]
+    return installed(f"franz-go-{program}", FRANZ, None, sources, commands) / program
+
+
 def kafka_go() -> Path:
     return go_program("kafka_go_client", KAFKA_GO, f"github.com/segmentio/kafka-go@v{KAFKA_GO}")
 

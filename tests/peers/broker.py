@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 import socket
+import ssl
 import sys
 import time
 from collections.abc import Iterator
@@ -35,7 +36,10 @@ def forces(port: int) -> int:
     return int(found[1])
 
 
-def first_line(port: int, request: str) -> str:
-    with socket.create_connection(("127.0.0.1", port), timeout=60) as connection, connection.makefile() as replies:
+def first_line(port: int, request: str, tls: ssl.SSLContext | None = None) -> str:
+    connection = socket.create_connection(("127.0.0.1", port), timeout=60)
+    if tls:
+        connection = tls.wrap_socket(connection, server_hostname="127.0.0.1")
+    with connection, connection.makefile() as replies:
         connection.sendall(f"{request}\n".encode())
         return replies.readline()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -18,6 +19,8 @@ from common import await_port, cpu_seconds, free_port
 
 MIB = 1 << 20
 CLIENT_SECONDS = 600
+# In the directory of a server with TLS.
+CERTIFICATE, KEY = "broker.pem", "broker.key"
 # Kafka computes an assignment within the heartbeat, and lets a group choose short times.
 PROMPT_GROUPS = {
     f"group.{group_type}.{setting}": value
@@ -33,6 +36,7 @@ class Server:
     def __init__(self, command: list[str], port: int, directory: Path) -> None:
         self.command, self.port, self.directory = command, port, directory
         self.address = f"127.0.0.1:{port}"
+        self.uses_tls = (directory / CERTIFICATE).exists()
 
     def start(self) -> None:
         with open(self.directory / "log", "a") as log:
@@ -97,13 +101,15 @@ class Server:
 class Plimsoll(Server):
     def await_ready(self) -> None:
         super().await_ready()
-        while first_line(self.port, "PING").startswith("ERR STARTING"):
+        tls = ssl.create_default_context(cafile=self.directory / CERTIFICATE) if self.uses_tls else None
+        while first_line(self.port, "PING", tls).startswith("ERR STARTING"):
             time.sleep(0.01)
 
 
 @contextlib.contextmanager
 def kafka(
-    parent: Path | str | None, options: list[str], more: dict[str, object], more_listeners: str = ""
+    parent: Path | str | None, options: list[str], more: dict[str, object], more_listeners: str = "",
+    uses_tls: bool = False,
 ) -> Iterator[Server]:
     """One KRaft node. `options` are for the JVM, and `more` are settings of the broker."""
     port, controller = free_port(), f"127.0.0.1:{free_port()}"
@@ -126,6 +132,16 @@ def kafka(
         **more,
     }
     with tempfile.TemporaryDirectory(prefix="plimsoll-peer-", dir=parent) as directory:
+        if uses_tls:
+            make_certificate(directory)
+            both = Path(directory, KEY).read_text() + Path(directory, CERTIFICATE).read_text()
+            Path(directory, "keystore.pem").write_text(both)
+            settings |= {
+                "listener.security.protocol.map": "PLAINTEXT:SSL,CONTROLLER:PLAINTEXT",
+                "inter.broker.listener.name": "PLAINTEXT",
+                "ssl.keystore.type": "PEM", "ssl.keystore.location": "keystore.pem",
+                "ssl.truststore.type": "PEM", "ssl.truststore.location": CERTIFICATE,
+            }
         Path(directory, "properties").write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
         formatting = packages.java(
             "kafka.tools.StorageTool", "format", "--config", "properties", "--cluster-id", "cGxpbXNvbGwtcGVlcnMtMQ"
@@ -137,12 +153,21 @@ def kafka(
 
 
 @contextlib.contextmanager
-def plimsoll(parent: Path | str | None, program: Path, *flags: str) -> Iterator[Server]:
+def plimsoll(parent: Path | str | None, program: Path, *flags: str, uses_tls: bool = False) -> Iterator[Server]:
     port = free_port()
     command = [str(program), "serve", "--data", "data", "--listen", f"127.0.0.1:{port}", "--http", "off", *flags]
     with tempfile.TemporaryDirectory(prefix="plimsoll-peer-", dir=parent) as directory:
+        if uses_tls:
+            make_certificate(directory)
+            command += ["--tls-cert", CERTIFICATE, "--tls-key", KEY]
         with running(Plimsoll(command, port, Path(directory))) as server:
             yield server
+
+
+def make_certificate(directory: str) -> None:
+    command = f"""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=broker
+        -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE -out {CERTIFICATE} -keyout {KEY}"""
+    subprocess.run(command.split(), cwd=directory, check=True, capture_output=True)
 
 
 @contextlib.contextmanager

@@ -7,11 +7,14 @@
 //	batches force FILE CODEC                       receives the same batches, and verifies, writes and forces each
 //	batches verify FILE CODEC                      reads them from a file, verifies each, and sends it over loopback
 //
-// PID is the broker's process. The result is a JSON object.
+// PID is the broker's process. The result is a JSON object. An ADDRESS that begins with "tls:" is trusted if it shows
+// the certificate in broker.pem. latency.go has more actions.
 package main
 
 import (
 	"bytes"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"encoding/json"
 	"hash/crc32"
@@ -23,6 +26,8 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
+	"strings"
+	"sync"
 	"syscall"
 	"time"
 	"unsafe"
@@ -58,6 +63,9 @@ type result struct {
 }
 
 func main() {
+	if runLatencyAction(os.Args[1], os.Args[2:]) {
+		return
+	}
 	var measured result
 	switch arguments := os.Args[2:]; os.Args[1] {
 	case "produce":
@@ -118,9 +126,7 @@ func (broker *connection) sendAll(requests [][]byte, pid int) result {
 		}
 	}()
 	for _, request := range requests {
-		response := kmsg.ProduceResponse{Version: 7}
-		broker.receive(&response)
-		check(kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+		broker.expectProduced()
 		clock.note(<-sentAt, len(request))
 		<-room
 	}
@@ -316,11 +322,28 @@ type connection struct {
 }
 
 func dial(address string) *connection {
+	return &connection{socket: openSocket(address), buffer: make([]byte, 4*fetchBytes)}
+}
+
+func openSocket(address string) net.Conn {
+	address, usesTLS := strings.CutPrefix(address, "tls:")
 	socket, err := net.Dial("tcp", address)
 	check(err)
 	check(socket.SetDeadline(time.Now().Add(10 * time.Minute)))
-	return &connection{socket: socket, buffer: make([]byte, 4*fetchBytes)}
+	if usesTLS {
+		return tls.Client(socket, tlsConfig())
+	}
+	return socket
 }
+
+var tlsConfig = sync.OnceValue(func() *tls.Config {
+	certificate, err := os.ReadFile("broker.pem")
+	check(err)
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(certificate)
+	// Both brokers know this key exchange, so they do the same work.
+	return &tls.Config{RootCAs: trusted, ServerName: "127.0.0.1", CurvePreferences: []tls.CurveID{tls.X25519}}
+})
 
 // A Kafka that has just started has no ids yet.
 func (broker *connection) newProducer() kmsg.InitProducerIDResponse {

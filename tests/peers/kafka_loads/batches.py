@@ -1,7 +1,8 @@
-"""Runs batches.go and bare_loops.go."""
+"""Runs batches.go, latency.go and bare_loops.go."""
 
 from __future__ import annotations
 
+import functools
 import json
 from pathlib import Path
 from typing import NamedTuple
@@ -22,9 +23,13 @@ class Measured(NamedTuple):
     generator_cpu_seconds: float
 
 
+@functools.cache
+def generator() -> Path:
+    return packages.franz_program("batches", [HERE / "batches.go", HERE / "latency.go"])
+
+
 def generate(server: Server, *arguments: object) -> Measured:
-    program = packages.franz("batches", HERE)
-    return Measured(**json.loads(server.run_client([str(program), *map(str, arguments)]).stdout))
+    return Measured(**json.loads(server.run_client([str(generator()), *map(str, arguments)]).stdout))
 
 
 def bare_loop(server: Server, *arguments: object) -> dict[str, float]:
