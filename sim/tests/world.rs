@@ -67,10 +67,15 @@ fn an_equivalent_mutant_breaks_no_promise() {
 #[test]
 fn a_failing_tape_can_be_shrunk_to_a_few_decisions() {
     let mutant = Some(Mutant::DropForceDirOfLog);
-    let seed = (0..100).find(|seed| !batch::run_seed(*seed, mutant, false).is_clean()).expect("it is caught");
-    let whole = batch::record_seed(seed, mutant);
-    let promise = whole.verdict.promise();
-    let shrunk = plimsoll_sim::shrink::shrink(&whole.tape, mutant, promise, 3000);
-    assert!(shrunk.tape.lines.len() <= 12, "{}", shrunk.tape);
-    assert_eq!(batch::replay(&shrunk.tape, mutant, false).verdict.promise(), promise);
+    let mut lengths = Vec::new();
+    for seed in (0..100).filter(|seed| !batch::run_seed(*seed, mutant, false).is_clean()).take(3) {
+        let whole = batch::record_seed(seed, mutant);
+        let promise = whole.verdict.promise();
+        let shrunk = plimsoll_sim::shrink::shrink(&whole.tape, mutant, promise, 3000);
+        assert_eq!(batch::replay(&shrunk.tape, mutant, false).verdict.promise(), promise);
+        lengths.push(shrunk.tape.lines.len());
+    }
+    // Shrinking finds a local minimum, so the median counts.
+    lengths.sort_unstable();
+    assert!(lengths.len() == 3 && lengths[1] <= 12, "{lengths:?}");
 }

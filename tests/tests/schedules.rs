@@ -59,6 +59,20 @@ fn p27_a_worker_gets_the_runs_of_a_schedule_and_a_backup_has_it_as_a_named_featu
 }
 
 #[test]
+fn a_start_names_and_removes_a_schedule_whose_topic_is_gone() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    says(broker.address(), "topic create reports");
+    says(broker.address(), "schedule set nightly @reports --cron 0_3_*_*_* body");
+    assert!(says(broker.address(), "schedule list").contains("nightly"));
+    assert!(broker.stop().success());
+    fs::remove_dir_all(data.path().join("topics/reports")).unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    broker.wait_for_line("SCHEDULE_REMOVED topic=reports schedule=nightly ");
+    assert!(!says(broker.address(), "schedule list").contains("nightly"));
+}
+
+#[test]
 fn a_publish_to_a_priority_that_is_not_there_makes_no_topic_unnoticed() {
     let data = tempfile::tempdir().unwrap();
     let broker = Broker::start(data.path(), &["--auto-create"]);

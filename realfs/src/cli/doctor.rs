@@ -34,7 +34,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use warnings::Facts;
 
-/// Measure a disk or a store, warn of what endangers messages, and check a broker's setup
+/// Check a disk, a store or a running broker's setup
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:

@@ -133,7 +133,7 @@ class Page(Http):
         if self.browser.evaluate("typeof publisher") != "function":
             self.is_loaded = False
             raise CallError("the script of the page was cut off")
-        topic = json.dumps({"name": self.topic, "partitions": []})
+        topic = json.dumps({"name": self.topic, "metrics": {}, "partitions": []})
         self.browser.evaluate(f"var [, form, failure] = publisher({topic}); document.body.append(form)")
         self.browser.evaluate("var submit = form.querySelector('button[type=submit]')")
 
