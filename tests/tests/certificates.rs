@@ -276,3 +276,11 @@ fn tls_12_needs_a_setting_which_the_broker_names_once() {
     assert!(shakes_hands(&broker));
     setup.expect(&broker, "pub a --ca broker.pem", "offset 0");
 }
+
+#[test]
+fn p14_large_replies_to_several_clients_stay_whole() {
+    let setup = Setup::new();
+    let broker = setup.serve(&[]);
+    let tls = Tls::new(Some(&setup.path("broker.pem")), None).unwrap();
+    crate::large_replies::read_side_by_side(broker.address(), &with(&tls));
+}

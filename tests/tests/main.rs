@@ -31,6 +31,7 @@ mod job_commands;
 mod job_defaults;
 mod kafka_sign_in;
 mod kept_directories;
+mod large_replies;
 mod like_redis;
 mod listeners;
 mod main_job;

@@ -86,6 +86,7 @@ fn prometheus_finds_nothing_to_criticise() {
         "plimsoll_publish_seconds_count{level=\"WRITTEN\"} 1",
         "plimsoll_disk_alert_level ",
         "process_resident_memory_bytes ",
+        "plimsoll_event_loop_longest_turn_seconds ",
     ] {
         assert!(metrics.lines().any(|found| found.starts_with(line)), "{line} is missing in {metrics}");
     }
@@ -119,7 +120,15 @@ fn alerts_fire_when_they_should() {
 fn alerts_and_dashboard_use_metrics_that_exist() {
     let (data, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (broker, page) = broker_with_page(data.path(), &["--copy", copy.path().to_str().unwrap()]);
-    let _consumer = busy(broker.address());
+    let mut consumer = busy(broker.address());
+    // Only a schedule that is late or skips runs has metrics of its own. Nobody takes the job of this one.
+    let every_second = ["*"; 6].join("%20");
+    assert!(consumer.ask(&format!("SCHEDULE @orders s set cron={every_second} overlap=skip")).starts_with("SCHEDULE "));
+    let begun = Instant::now();
+    while !get(&page, "/metrics").contains("plimsoll_schedule_skipped_runs{") {
+        assert!(begun.elapsed() < PATIENCE, "no run is skipped");
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
     let words = |text: &str| -> BTreeSet<String> {
         let words = text.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_')).map(str::to_owned);
         words.filter(|word| word.starts_with("plimsoll_") || word.starts_with("process_")).collect()

@@ -40,6 +40,10 @@ impl Access {
         self.connector.lacks_store()
     }
 
+    pub(super) fn longest_turn(&self) -> Duration {
+        self.connector.longest_turn()
+    }
+
     pub(super) fn note_scrape(&self) {
         self.connector.note_scrape();
     }

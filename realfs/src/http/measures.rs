@@ -156,6 +156,7 @@ impl Measures {
         let is_full = all.iter().find_map(|of| value(of, "disk_full")) == Some("1");
         all.push(role(trouble.is_none(), false, false, None));
         all.extend(process::measure(&self.data, is_full));
+        all.push(process::event_loop(self.access.longest_turn()));
         Measurement { all, console, trouble }
     }
 }

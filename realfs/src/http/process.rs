@@ -9,7 +9,7 @@ use rustix::time::{ClockId, clock_gettime};
 use std::fs;
 use std::path::Path;
 use std::sync::LazyLock;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The disk counts as nearly full below this percentage of free space.
 const LITTLE_PERCENT: u64 = 10;
@@ -22,7 +22,7 @@ const fn metric(name: &'static str, kind: Kind, help: &'static str) -> Metric {
 }
 
 /// The metrics of this file. The names of `process` are those of Prometheus's own libraries.
-pub(super) fn families() -> [Family; 3] {
+pub(super) fn families() -> [Family; 4] {
     [
         Family {
             scope: "disk",
@@ -43,6 +43,15 @@ pub(super) fn families() -> [Family; 3] {
                 metric("cpu_seconds_total", Counter, "Processor time of the process"),
                 metric("start_time_seconds", Gauge, "When the process has started, in seconds since 1970"),
             ],
+        },
+        Family {
+            scope: "event_loop",
+            labels: &[],
+            metrics: vec![metric(
+                "longest_turn_seconds",
+                Gauge,
+                "Longest time in the last minute or two for which the broker has not looked for new requests",
+            )],
         },
         Family { scope: "build", labels: &["version"], metrics: vec![metric("info", Gauge, "The version. Always 1")] },
     ]
@@ -104,6 +113,11 @@ pub(super) fn measure(data: &Path, is_full: bool) -> Vec<Measured> {
         ),
         of("build", vec![("version", Some(env!("CARGO_PKG_VERSION").to_owned())), ("info", Some("1".to_owned()))]),
     ]
+}
+
+pub(super) fn event_loop(longest_turn: Duration) -> Measured {
+    let seconds = format!("{}.{:06}", longest_turn.as_secs(), longest_turn.subsec_micros());
+    Measured { scope: "event_loop".to_owned(), fields: [("longest_turn_seconds".to_owned(), seconds)].into() }
 }
 
 /// Notes the time of the start.

@@ -105,9 +105,9 @@ impl Backend {
         let Some(connection) = self.connections.get_mut(&id) else { return };
         self.waiting.answered(&mut connection.turn);
         match part {
-            ReplyPart::Bytes(bytes) => connection.push_bytes(bytes),
+            ReplyPart::Bytes(bytes) => connection.out.push_bytes(bytes),
             ReplyPart::FileRange { file, position, length } => match self.disk.shared_descriptor(file) {
-                Ok(fd) => connection.push_file(fd, position, length),
+                Ok(fd) => connection.out.push_file(fd, position, length),
                 // The start of the reply has announced these bytes. Without them the client can't find the next reply.
                 Err(_) => connection.cut = true,
             },

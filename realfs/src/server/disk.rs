@@ -7,6 +7,8 @@
 //! - Each directory has a queue for changes of its names. They run one after the other.
 //! - Small writes, and reads from the page cache, run at once in the calling thread, because handing them to another thread takes longer
 //!   than doing them. All other work runs in a few threads, so that several files can be forced at the same time.
+//! - While the calling thread serves several clients, a large read waits until it has time for one, because the broker
+//!   takes long to handle the result. In another thread the read would leave its bytes in the wrong processor's cache.
 //!
 //! # Descriptors
 //!
@@ -24,7 +26,6 @@
 //!
 //! If no file can lose its descriptor, work waits until other work frees one. It fails only if no other work is running.
 
-mod pool;
 mod released;
 mod together;
 mod unused;
@@ -33,12 +34,12 @@ pub use released::Completion;
 pub(crate) use unused::FailedForce;
 
 use super::FastMap;
+use super::pool::{Class, Pool};
 use crate::calls::{self, PartialRead, failure};
 use bytes::Bytes;
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::effect::{self, Effect, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
 use plimsoll_core::engine::format::layout;
-use pool::{Class, Pool};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -55,6 +56,8 @@ const INLINE_WRITE_BYTES: usize = 256 << 10;
 const INLINE_RESERVE_BYTES: u64 = 32 << 10;
 /// Reads up to this size first try the page cache, in the calling thread.
 const INLINE_READ_BYTES: u32 = 1 << 20;
+/// From this size on, a read is large (see the module).
+const LARGE_READ_BYTES: u32 = 128 << 10;
 /// A force may run in the calling thread if most of the last [`RECENT_FORCES`] took less than this. An average would not do: on a disk that
 /// others use too, one force in ten takes as long as all others together, and a lone producer would pay two more wakeups for each message just
 /// when they are dear.
@@ -81,6 +84,10 @@ pub struct Disk {
     pool: Pool<JobResult>,
     /// Results of the threads that are still to be handled.
     finished: VecDeque<JobResult>,
+    /// See [`Disk::defer_large_reads`].
+    defers_large_reads: bool,
+    /// Those that wait for [`Disk::begin_large_read`].
+    large_reads: VecDeque<WaitingRead>,
     /// Completions for the broker.
     completed: VecDeque<effect::Completion>,
     /// What [`Disk::warm`] has finished.
@@ -138,7 +145,7 @@ struct File {
     queue: VecDeque<(EffectId, Work)>,
     /// A thread is writing to it.
     writing: bool,
-    /// How many threads are reading from it.
+    /// How many reads are under way, or deferred.
     reading: usize,
     /// Forces that can start: the writes before them are done. Only one runs at a time. Crash story: the kernel reports a write error only
     /// once. With two forces at the same time, one gets the error, and the other succeeds although the bytes are lost.
@@ -201,7 +208,16 @@ enum JobResult {
     Together(Vec<(RunningForce, Result<(), Errno>)>),
     Name { dir: String, effect: EffectId, work: NameWork, result: Result<(Outcome, Option<OwnedFd>), IoError> },
     Warm { token: u64 },
+    Closed { effect: EffectId },
     Unused { file: FileId, changes: u64, result: Result<(), IoError> },
+}
+
+struct WaitingRead {
+    file: FileId,
+    effect: EffectId,
+    fd: Arc<OwnedFd>,
+    position: u64,
+    length: u32,
 }
 
 impl Disk {
@@ -234,8 +250,10 @@ impl Disk {
                 clock: 0,
             },
             waiting: VecDeque::new(),
-            pool: Pool::start(threads, wake)?,
+            pool: Pool::start("disk", threads, wake)?,
             finished: VecDeque::new(),
+            defers_large_reads: false,
+            large_reads: VecDeque::new(),
             completed: VecDeque::new(),
             warmed: Vec::new(),
             out: 0,
@@ -326,6 +344,11 @@ impl Disk {
                     self.completed.push_back((effect, result));
                     self.pump(file);
                 }
+                JobResult::Closed { effect } => {
+                    self.reads_out -= 1;
+                    self.descriptors.open -= 1;
+                    self.completed.push_back((effect, Ok(Outcome::Done)));
+                }
                 JobResult::Force { file, effect, changes, took, result } => {
                     self.end_force(file, effect, changes, took, result);
                 }
@@ -347,6 +370,27 @@ impl Disk {
         self.retry_waiting();
     }
 
+    /// Sets whether large reads wait for [`Disk::begin_large_read`].
+    pub(crate) fn defer_large_reads(&mut self, defers: bool) {
+        self.defers_large_reads = defers && !self.together.is_starting;
+    }
+
+    pub(crate) fn has_large_reads(&self) -> bool {
+        !self.large_reads.is_empty()
+    }
+
+    /// Begins the one that has waited longest. Returns false if none waits.
+    pub(crate) fn begin_large_read(&mut self) -> bool {
+        let Some(WaitingRead { file, effect, fd, position, length }) = self.large_reads.pop_front() else {
+            return false;
+        };
+        self.change(file, |file| file.reading -= 1);
+        self.read(file, &fd, effect, position, length);
+        self.pump(file);
+        self.retry_waiting();
+        true
+    }
+
     /// Whether the threads have work.
     pub(crate) fn is_running(&self) -> bool {
         self.out > 0
@@ -356,6 +400,7 @@ impl Disk {
     pub fn fall_asleep(&mut self) -> bool {
         self.completed.is_empty()
             && self.finished.is_empty()
+            && self.large_reads.is_empty()
             && self.warmed.is_empty()
             && !self.has_failed_force()
             && self.forces.deferred.is_none()
@@ -515,20 +560,11 @@ impl Disk {
 
     fn start(&mut self, id: FileId, fd: &Arc<OwnedFd>, effect: EffectId, work: Work) {
         match work {
-            Work::Read { position, length } => {
-                let mut reading = PartialRead::new(position, length);
-                let cached = if length <= INLINE_READ_BYTES { reading.try_cached(fd.as_fd()) } else { None };
-                if let Some(bytes) = cached {
-                    self.completed.push_back((effect, Ok(Outcome::Read(bytes))));
-                    return;
-                }
+            Work::Read { position, length } if self.defers_large_reads && length >= LARGE_READ_BYTES => {
                 self.change(id, |file| file.reading += 1);
-                let (fd, shown) = (fd.clone(), self.shown(id));
-                self.run(Class::Read, move || {
-                    let result = reading.wait_for_all(fd.as_fd()).map_err(|errno| failure("read", shown, errno));
-                    JobResult::Read { file: id, effect, result: result.map(Outcome::Read) }
-                });
+                self.large_reads.push_back(WaitingRead { file: id, effect, fd: fd.clone(), position, length });
             }
+            Work::Read { position, length } => self.read(id, fd, effect, position, length),
             Work::DropCache => {
                 self.change(id, |file| file.reading += 1);
                 let (fd, shown) = (fd.clone(), self.shown(id));
@@ -560,6 +596,21 @@ impl Disk {
                 self.write(id, fd, effect, false, "truncate", move |fd| calls::truncate(fd, length));
             }
         }
+    }
+
+    fn read(&mut self, id: FileId, fd: &Arc<OwnedFd>, effect: EffectId, position: u64, length: u32) {
+        let mut reading = PartialRead::new(position, length);
+        let cached = if length <= INLINE_READ_BYTES { reading.try_cached(fd.as_fd()) } else { None };
+        if let Some(bytes) = cached {
+            self.completed.push_back((effect, Ok(Outcome::Read(bytes))));
+            return;
+        }
+        self.change(id, |file| file.reading += 1);
+        let (fd, shown) = (fd.clone(), self.shown(id));
+        self.run(Class::Read, move || {
+            let result = reading.wait_for_all(fd.as_fd()).map_err(|errno| failure("read", shown, errno));
+            JobResult::Read { file: id, effect, result: result.map(Outcome::Read) }
+        });
     }
 
     /// The error with which the next force of a file fails, without being carried out.
@@ -728,7 +779,7 @@ impl Disk {
 
     /// Whether work is running that may free a descriptor when it ends.
     fn is_busy(&self) -> bool {
-        self.out > 0 || self.forces.deferred.is_some() || !self.together.is_empty()
+        self.out > 0 || self.has_large_reads() || self.forces.deferred.is_some() || !self.together.is_empty()
     }
 
     /// Work has ended and may have freed descriptors. Continues the work that waits for one, in order, until one has to wait again.
@@ -819,12 +870,17 @@ impl Disk {
             if file.in_idle {
                 self.descriptors.idle.remove(&file.used);
             }
-            if file.fd.is_some() {
-                self.descriptors.open -= 1;
-            }
-            let path = std::mem::take(&mut file.path);
+            let (path, fd, is_nameless) = (std::mem::take(&mut file.path), file.fd.take(), file.nameless);
             self.names.remove(&(path, id));
             self.files.remove(&id);
+            if is_nameless && fd.is_some() {
+                // The last close of a removed file frees its blocks and its pages, which takes milliseconds.
+                return self.run(Class::Read, move || {
+                    drop(fd);
+                    JobResult::Closed { effect }
+                });
+            }
+            self.descriptors.open -= usize::from(fd.is_some());
             self.completed.push_back((effect, Ok(Outcome::Done)));
         } else if !file.in_idle && file.can_be_reopened() && file.changes == file.forced && file.force_failed.is_none()
         {

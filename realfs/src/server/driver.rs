@@ -2,11 +2,14 @@
 //!
 //! One round of the loop:
 //!
-//! 1. Tell the broker which disk effects have completed.
+//! 1. Tell the broker which disk effects have completed, and what other threads have sent.
 //! 2. Accept clients, receive requests, and wake the broker if it asked for that.
 //! 3. Tell the broker what has completed in the meantime.
 //! 4. Send the replies. They are sent last, so that all replies of a round to one client go out in one system call.
-//! 5. Sleep until something happens.
+//! 5. Do a large read, whose result takes the broker long. So small requests wait for one of those, and not for all.
+//! 6. Sleep until something happens.
+
+mod transfers;
 
 use super::Disk;
 use super::advertise;
@@ -18,20 +21,21 @@ use super::descriptors::{self, DescriptorLimits};
 use super::directory::Directory;
 use super::disk::FailedForce;
 use super::entrance::{Entrance, StandbyClients};
-use super::handshake::{CertificateNames, HandshakeError, ToldRefusals};
+use super::handshake::{CertificateNames, ToldRefusals};
 use super::link::{Link, LinkNews};
 use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
 use super::memory;
-use super::net::{self, Connection, Flushed, Received};
+use super::net::{self, Connection};
 use super::options::{ProcessOptions, ReloadedSettings, SettingsLoader};
 use super::partner_probe::PartnerProbe;
 use super::passwords::Passwords;
 use super::polling::{POLL_NS, Polling};
 use super::relay::RelayConnection;
 use super::secure::{self, ServerTls};
+use super::senders::Senders;
 use super::signals::Signals;
-use super::socket::Socket;
+use super::socket::{SharedSocket, Socket};
 use crate::http::{StandbyState, StandbyStatus};
 use mio::net::UnixStream;
 use mio::unix::SourceFd;
@@ -57,27 +61,19 @@ const FIRST_LISTENER: usize = 4;
 /// The token of a connection is its id plus this.
 const FIRST_CONNECTION: usize = 1 << 16;
 
-/// Limits of one round, so that no kind of work delays the others for long: connections accepted from one listener, bytes received,
+/// Limits of one round, so that no kind of work delays the others for long: connections accepted from one listener,
 /// and the time for each step that tells the broker something.
 const ACCEPTS: usize = 64;
-const ROUND_BYTES: usize = 1 << 20;
 const STEP_NS: u64 = 1_000_000;
-/// Receiving has less time. Otherwise all requests of pipelining clients end up in one force, and the loop has nothing to do meanwhile.
-const RECEIVE_NS: u64 = STEP_NS / 2;
-/// The loop receives from or sends to so many clients in a row before it tells the broker. So the kernel's code and the broker's
-/// don't evict each other from the caches for every message, and a client with many connections is woken up once.
-const CALLS_IN_A_ROW: usize = 64;
-const SMALL_BYTES: usize = 512;
+/// The time for the broker's own work, which it can continue at any time.
+const WAKE_NS: u64 = STEP_NS / 4;
+/// Accepting ends after this time, if it has taken so many clients of a listener.
+const ACCEPTS_MIN: usize = 8;
+const ACCEPT_NS: u64 = STEP_NS / 4;
 /// How often a round sends. Sending makes room, into which the broker may put more replies.
 const FLUSHES: usize = 2;
 /// How long the loop accepts nobody after the process has run out of descriptors.
 const ACCEPT_PAUSE_NS: u64 = 100_000_000;
-/// How often the loop tries to send to clients whose sockets are full. The kernel reports room only when a third of the buffer is
-/// free, and a slow reader may need minutes for that. It must not be taken for one that does not read.
-const RETRY_NS: u64 = 1_000_000_000;
-/// After closing a connection, the loop receives and drops the client's input for this long. If a socket is closed with unread input,
-/// the kernel discards what the client has not received yet, and with it perhaps the last reply.
-const LINGER_NS: u64 = 1_000_000_000;
 /// At most this many closed connections do that at the same time.
 const LINGERING: usize = 128;
 /// How many clients on Unix sockets are accepted when there are as many others as there may be. Their descriptors are among those that are
@@ -108,6 +104,7 @@ pub(super) struct Pairing<'a> {
 pub(super) struct Driver<'a> {
     broker: Broker,
     backend: Backend,
+    senders: Senders,
     poll: Poll,
     timer: OwnedFd,
     /// When the timer will expire, by `monotonic_ns`.
@@ -143,15 +140,15 @@ pub(super) struct Driver<'a> {
     sockets_max: usize,
     /// A buffer to receive into.
     scratch: Vec<u8>,
-    /// What was received or sent, and the broker was not told yet (see [`CALLS_IN_A_ROW`]).
+    /// What was received or sent, and the broker was not told yet.
     untold: Vec<Event>,
     /// Closed connections whose input is dropped, and until when.
-    lingering: BTreeMap<Token, (Socket, u64)>,
+    lingering: BTreeMap<Token, (SharedSocket, u64)>,
     polling: Polling,
     /// When the broker was told something last, or the loop looked for events.
     told_ns: u64,
-    /// When the loop looks again for events of the kernel, even if the disk has more completions.
-    look_ns: u64,
+    /// When the loop has last looked for events of the kernel.
+    looked_ns: u64,
     /// When the loop tries again to send to clients whose sockets are full, if there are any.
     retry_ns: Option<u64>,
     send_stall: Duration,
@@ -196,6 +193,7 @@ impl<'a> Driver<'a> {
             // If this fails, the loop sees the completions when it wakes up for another reason.
             let _ = waker.wake();
         };
+        let senders = Senders::start(wake.clone())?;
         let root = first.root.try_clone()?;
         let disk = Disk::new(root, Arc::from(path.as_path()), options.disk_threads, shares.files, wake)?;
         let backend = Backend::new(disk, copies, options.log, addresses, passwords);
@@ -203,6 +201,7 @@ impl<'a> Driver<'a> {
         let mut driver = Driver {
             broker,
             backend,
+            senders,
             poll,
             timer,
             alarm: None,
@@ -231,7 +230,7 @@ impl<'a> Driver<'a> {
             lingering: BTreeMap::new(),
             polling: Polling::default(),
             told_ns: 0,
-            look_ns: 0,
+            looked_ns: monotonic_ns(),
             retry_ns: None,
             send_stall,
             locked: Some(first),
@@ -245,7 +244,7 @@ impl<'a> Driver<'a> {
         self.next_connection = next_connection;
         for (id, mut connection) in connections {
             (connection.to_flush, connection.to_receive, connection.turn) = (false, false, None);
-            self.watch(id, connection.stream())?;
+            self.watch(id, &mut connection.stream())?;
             self.add(id, connection);
             self.backend.receive_later(id);
             self.backend.flush_later(id);
@@ -271,6 +270,7 @@ impl<'a> Driver<'a> {
         loop {
             self.receive_relayed();
             self.complete();
+            self.take_back_sockets();
             self.accept();
             self.receive();
             self.wake();
@@ -284,6 +284,7 @@ impl<'a> Driver<'a> {
                 self.flush();
                 self.complete();
             }
+            self.complete_large_reads();
             if self.pairing.is_some() {
                 self.talk_to_partner();
             }
@@ -297,12 +298,13 @@ impl<'a> Driver<'a> {
             self.backend.disk.set_lone(self.backend.waiting.all_wait());
             self.backend.disk.run_deferred();
             self.backend.disk.close_unused(self.told_ns);
-            if self.backend.disk.has_completions() && self.told_ns < self.look_ns {
+            self.backend.disk.defer_large_reads(self.hands_off_bulk_work());
+            if self.backend.disk.has_completions() && self.told_ns < self.looked_ns + STEP_NS {
                 continue;
             }
             self.wait(&mut events)?;
             self.told_ns = monotonic_ns();
-            self.look_ns = self.told_ns + STEP_NS;
+            self.looked_ns = self.told_ns;
         }
     }
 
@@ -311,20 +313,6 @@ impl<'a> Driver<'a> {
         let now = now();
         self.told_ns = now.monotonic_ns;
         self.broker.handle(now, event, &mut self.backend);
-    }
-
-    /// Notes a transfer of so many bytes. A large one is told at once: the limits of a round have to see the time that it takes.
-    fn tell_soon(&mut self, event: Event, bytes: usize) {
-        self.untold.push(event);
-        if self.untold.len() == CALLS_IN_A_ROW || bytes > SMALL_BYTES {
-            self.tell_untold();
-        }
-    }
-
-    fn tell_untold(&mut self) {
-        let mut untold = std::mem::take(&mut self.untold);
-        untold.drain(..).for_each(|event| self.tell(event));
-        self.untold = untold;
     }
 
     /// Tells the broker which disk effects have completed, also those that complete at once meanwhile.
@@ -356,13 +344,31 @@ impl<'a> Driver<'a> {
         }
     }
 
+    /// Large reads get as much time as the rest of the round has taken, so that small requests can't starve them.
+    fn complete_large_reads(&mut self) {
+        if !self.backend.disk.has_large_reads() {
+            return;
+        }
+        let end_ns = self.told_ns + STEP_NS.min(self.told_ns - self.looked_ns);
+        while self.backend.disk.begin_large_read() {
+            self.complete();
+            if monotonic_ns() >= end_ns {
+                break;
+            }
+        }
+        self.flush();
+    }
+
+    fn is_standby(&self) -> bool {
+        self.pairing.as_ref().is_some_and(|pairing| pairing.status.is_some())
+    }
+
     fn tell_of_failed_forces(&mut self) {
         while let Some(FailedForce { path, error }) = self.backend.disk.take_failed_force() {
             self.broker.force_failed(None, &path, &error);
             self.tell(Event::Wake);
         }
-        let is_standby = self.pairing.as_ref().is_some_and(|pairing| pairing.status.is_some());
-        while (self.backend.ready || is_standby)
+        while (self.backend.ready || self.is_standby())
             && let Some((copy, FailedForce { path, error })) = self.backend.copies.next_failed_force()
         {
             self.broker.force_failed(Some(copy), &path, &error);
@@ -467,8 +473,10 @@ impl<'a> Driver<'a> {
         self.backend.copies.release();
         self.listeners.iter_mut().try_for_each(|listener| listener.deregister(self.poll.registry()))?;
         let sessions = self.broker.bequeath_clients();
-        let mut connections = Vec::from_iter(self.backend.connections.extract_if(|id, _| sessions.contains(*id)));
-        connections.iter_mut().try_for_each(|(_, connection)| self.poll.registry().deregister(connection.stream()))?;
+        let connections = Vec::from_iter(self.backend.connections.extract_if(|id, _| sessions.contains(*id)));
+        for (_, connection) in &connections {
+            self.poll.registry().deregister(&mut *connection.stream())?;
+        }
         let connected = StandbyClients { sessions, connections, next_connection: self.next_connection };
         Ok(Entrance { listeners: std::mem::take(&mut self.listeners), connected: Some(connected) })
     }
@@ -487,8 +495,9 @@ impl<'a> Driver<'a> {
             return;
         }
         self.accept = false;
+        let end_ns = self.told_ns + ACCEPT_NS;
         for index in 0..self.listeners.len() {
-            for _ in 0..ACCEPTS {
+            for accepted in 1..=ACCEPTS {
                 // Some more are for the operator, who comes by a Unix socket.
                 let places = self.sockets_max + if self.listeners[index].is_unix() { OPERATORS } else { 0 };
                 if self.backend.connections.len() + self.lingering.len() >= places {
@@ -496,7 +505,7 @@ impl<'a> Driver<'a> {
                     break;
                 }
                 match self.listeners[index].accept(self.tls.as_ref().map(|tls| &tls.config)) {
-                    Ok(accepted) => self.connect(accepted),
+                    Ok(client) => self.connect(client),
                     Err(error) if error.kind() == io::ErrorKind::WouldBlock => break,
                     Err(error) if descriptors::are_used_up(&error) => {
                         self.backend.disk.give_back_descriptors(8);
@@ -506,8 +515,11 @@ impl<'a> Driver<'a> {
                     // This client has disconnected already. Try the next one.
                     Err(_) => {}
                 }
+                if accepted >= ACCEPTS_MIN && self.told_ns >= end_ns {
+                    break;
+                }
             }
-            // If more than ACCEPTS clients wait, the next round continues. The listener doesn't announce them again.
+            // If more clients wait, the next round continues. The listener doesn't announce them again.
             self.accept |= self.has_waiting(index);
         }
     }
@@ -546,88 +558,17 @@ impl<'a> Driver<'a> {
         self.backend.connections.insert(id, connection);
     }
 
-    /// Receives once from each client that has sent something.
-    fn receive(&mut self) {
-        let mut bytes_left = ROUND_BYTES;
-        let end_ns = self.told_ns + RECEIVE_NS;
-        for _ in 0..self.backend.to_receive.len() {
-            if bytes_left < net::RECEIVE_BYTES || self.told_ns >= end_ns {
-                break;
-            }
-            let Some(id) = self.backend.to_receive.pop_front() else { break };
-            let Some(connection) = self.backend.connections.get_mut(&id) else { continue };
-            connection.to_receive = false;
-            // A refused client can read the reason only after the handshake.
-            let closes = connection.close && !connection.is_handshaking();
-            if !connection.reading || closes || connection.cut || connection.input_ended {
-                continue;
-            }
-            let received = connection.receive(&mut self.scratch);
-            if let Received::Bytes(bytes) = &received {
-                self.backend.waiting.received(&mut connection.turn, bytes.len());
-            }
-            if connection.has_finished_handshake() {
-                let names = CertificateNames::of(connection.stream().certificates());
-                if id < self.tls_since && self.cut_if_untrusted(id) {
-                    continue;
-                }
-                self.backend.flush_later(id);
-                self.advertise_to(id);
-                self.identify(id, names);
-            }
-            match received {
-                Received::Bytes(bytes) => {
-                    let length = bytes.len();
-                    bytes_left -= length;
-                    self.backend.disk.set_lone(self.backend.waiting.all_wait());
-                    self.tell_soon(Event::Received { connection: id, bytes }, length);
-                }
-                Received::End => self.tell(Event::InputEnded { connection: id }),
-                Received::Plaintext => self.close(id, true),
-                Received::Nothing => {}
-                Received::Refused(refusal) => {
-                    self.tell_of_refusal(id, refusal);
-                    self.backend.cut(id);
-                }
-                Received::Broken => self.backend.cut(id),
-            }
-            self.backend.receive_later(id);
-        }
-        self.tell_untold();
-    }
-
-    /// Tells the broker the name that a client's certificate proves.
-    #[cold]
-    fn identify(&mut self, id: ConnectionId, CertificateNames { dns, common }: CertificateNames) {
-        let is_user = |name: &Option<String>| name.as_ref().is_some_and(|name| self.broker.has_user(name));
-        let common = common.filter(|_| !is_user(&dns));
-        if is_user(&common) && !self.options.trusts_common_name {
-            self.tell_of_refusal(id, HandshakeError::OnlyCommonName);
-        }
-        // Either may name a provisioned user that the broker does not know yet.
-        for name in dns.into_iter().chain(common.filter(|_| self.options.trusts_common_name)) {
-            self.tell(Event::Identified { connection: id, name });
-        }
-    }
-
-    #[cold]
-    fn tell_of_refusal(&mut self, id: ConnectionId, refusal: HandshakeError) {
-        if self.told_refusals.note(refusal, monotonic_ns()) {
-            let peer = self.backend.connections.get_mut(&id).and_then(|connection| connection.stream().tls_peer());
-            let client = peer.map_or("a client".to_owned(), |peer| format!("the client at {peer}"));
-            self.backend.log.warn(format!("{client} {}", refusal.sentence()));
-        }
-    }
-
     /// Tells the broker which address this client is to be told. A TLS handshake and a reload can change that.
     #[cold]
     fn advertise_to(&mut self, id: ConnectionId) {
-        let Some(socket) = self.backend.connections.get_mut(&id).map(Connection::stream) else { return };
+        let Some(socket) = self.backend.connections.get(&id).map(Connection::stream) else { return };
         let local = socket.local_address();
         let (listener, chosen) = self.advertiser.for_client(&self.options, local);
         let certificate = self.tls.as_ref().and_then(|tls| tls.chain.first()).filter(|_| !socket.is_handshaking());
         let named = || advertise::with_tls(local?, socket.server_name(), certificate?);
-        if let Some(address) = chosen.map(str::to_owned).or_else(named).or_else(|| Some(local?.to_string())) {
+        let address = chosen.map(str::to_owned).or_else(named).or_else(|| Some(local?.to_string()));
+        drop(socket);
+        if let Some(address) = address {
             self.tell(Event::Reached { connection: id, address, listener });
         }
     }
@@ -636,94 +577,37 @@ impl<'a> Driver<'a> {
     fn wake(&mut self) {
         let begun_ns = monotonic_ns();
         let mut now_ns = begun_ns;
-        while now_ns < begun_ns + STEP_NS && self.broker.next_wake().is_some_and(|at| at <= now_ns) {
+        while now_ns < begun_ns + WAKE_NS && self.broker.next_wake().is_some_and(|at| at <= now_ns) {
             self.tell(Event::Wake);
             now_ns = monotonic_ns();
         }
     }
 
-    /// Tries again to send to clients whose sockets are full (see [`RETRY_NS`]).
-    fn retry(&mut self) {
-        if self.retry_ns.take_if(|at| *at <= self.told_ns).is_some() {
-            let full: Vec<ConnectionId> =
-                self.backend.connections.iter_mut().filter_map(|(id, to)| to.try_again().then_some(*id)).collect();
-            full.into_iter().for_each(|id| self.backend.flush_later(id));
-        }
-    }
-
-    /// Sends replies, and closes connections.
-    fn flush(&mut self) {
-        // Before the replies, because `/readyz` looks at it when its PING is answered.
-        self.connector.set_lacks_store(self.broker.lacks_store());
-        self.broker.note_scrape(self.connector.last_scrape_seconds());
-        let (begun_ns, mut sends) = (self.told_ns, 0);
-        for _ in 0..self.backend.to_flush.len() {
-            if self.told_ns >= begun_ns + STEP_NS {
-                break;
-            }
-            let Some(id) = self.backend.to_flush.pop_front() else { break };
-            let Backend { connections, disk, .. } = &mut self.backend;
-            let Some(connection) = connections.get_mut(&id) else { continue };
-            connection.to_flush = false;
-            if connection.cut {
-                self.close(id, false);
-                continue;
-            }
-            let (sent, flushed) = connection.flush(id.0, disk);
-            let close = connection.close;
-            if sent > 0 {
-                sends += 1;
-                self.tell_soon(Event::Sent { connection: id, bytes: sent }, sent as usize);
-            }
-            match flushed {
-                Flushed::Broken => self.close(id, false),
-                Flushed::Empty if close => self.close(id, true),
-                Flushed::More => self.backend.flush_later(id),
-                Flushed::Waiting => {
-                    let pause_ns = RETRY_NS.min(self.send_stall.as_nanos() as u64 / 4);
-                    self.retry_ns.get_or_insert(self.told_ns + pause_ns);
-                }
-                Flushed::Empty => {}
-            }
-        }
-        self.tell_untold();
-        if sends > 0 {
-            self.polling.replied(self.told_ns, sends);
-        }
-    }
-
-    /// Closes a connection. With `linger` the client can still receive what was sent to it.
-    fn close(&mut self, id: ConnectionId, linger: bool) {
-        let Some(mut connection) = self.backend.connections.remove(&id) else { return };
-        self.backend.waiting.end(&mut connection.turn);
-        if linger && !connection.input_ended && self.lingering.len() < LINGERING {
-            let socket = connection.end();
-            // The kernel does not announce again what has come already.
-            if !net::drain(&socket, &mut self.scratch) {
-                self.lingering.insert(token_of(id), (socket, monotonic_ns() + LINGER_NS));
-            }
-        } else {
-            let _ = self.poll.registry().deregister(connection.stream());
-        }
-        self.tell_untold();
-        self.tell(Event::Disconnected { connection: id });
-    }
-
     /// Sleeps until something happens, and notes what it was.
     fn wait(&mut self, events: &mut Events) -> io::Result<()> {
         let now_ns = monotonic_ns();
-        let idle = self.backend.to_receive.is_empty()
-            && self.backend.to_flush.is_empty()
-            && !self.backend.copies.has_completions()
-            && !self.relay.as_ref().is_some_and(|relay| relay.is_readable)
-            && !(self.accept && !self.stopping && self.accept_after_ns <= now_ns)
+        self.connector.note_turn(self.looked_ns, now_ns);
+        let next_wake = self.broker.next_wake();
+        let has_work = !self.backend.to_receive.is_empty()
+            || !self.backend.to_flush.is_empty()
+            || self.backend.disk.has_completions()
+            || self.backend.disk.has_large_reads()
+            || self.backend.copies.has_completions()
+            || self.relay.as_ref().is_some_and(|relay| relay.is_readable)
+            || (self.accept && !self.stopping && self.accept_after_ns <= now_ns)
+            || next_wake.is_some_and(|at| at <= now_ns);
+        let idle = !has_work
             && !self.polling.is_on(now_ns)
             // Waking up so soon would take longer than to stay awake.
-            && self.broker.next_wake().is_none_or(|at| at > now_ns + POLL_NS)
+            && next_wake.is_none_or(|at| at > now_ns + POLL_NS)
             && self.set_alarm(now_ns)?
+            && self.senders.fall_asleep()
             && self.backend.disk.fall_asleep();
         match self.poll.poll(events, if idle { None } else { Some(Duration::ZERO) }) {
-            Ok(()) if !idle && events.is_empty() => std::thread::yield_now(),
+            Ok(()) if !idle && !has_work && events.is_empty() => {
+                std::thread::yield_now();
+                self.polling.yielded(now_ns, monotonic_ns());
+            }
             Ok(()) => {}
             Err(error) if error.kind() == io::ErrorKind::Interrupted => return Ok(()),
             Err(error) => return Err(error),
@@ -765,7 +649,7 @@ impl<'a> Driver<'a> {
             }
             self.backend.receive_later(id);
         } else if let Some((stream, _)) = self.lingering.get(&token)
-            && net::drain(stream, &mut self.scratch)
+            && net::drain(&stream.lock(), &mut self.scratch)
         {
             self.lingering.remove(&token);
         }
@@ -833,7 +717,7 @@ impl<'a> Driver<'a> {
 
     /// Returns whether the connection was cut.
     fn cut_if_untrusted(&mut self, id: ConnectionId) -> bool {
-        let (Some(tls), Some(connection)) = (&self.tls, self.backend.connections.get_mut(&id)) else { return false };
+        let (Some(tls), Some(connection)) = (&self.tls, self.backend.connections.get(&id)) else { return false };
         let Err(error) = tls.verify(connection.stream().certificates()) else { return false };
         let CertificateNames { dns, common } = CertificateNames::of(connection.stream().certificates());
         let name = dns.or(common.filter(|_| self.options.trusts_common_name)).unwrap_or_else(|| "(unknown)".to_owned());

@@ -1,6 +1,8 @@
 //! Connections from inside the process. A gateway for another protocol is a client of the broker like any other, but it
 //! needs no listener.
 
+use super::clock::monotonic_ns;
+use super::longest_turn::LongestTurn;
 use mio::Waker;
 use plimsoll_core::engine::format::layout;
 use std::fs::File;
@@ -11,7 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// Connects to the broker of this process.
 #[derive(Clone)]
@@ -20,6 +22,7 @@ pub(crate) struct Connector {
     waker: Arc<Waker>,
     lacks_store: Arc<AtomicBool>,
     last_scrape_seconds: Arc<AtomicU64>,
+    longest_turn: Arc<LongestTurn>,
 }
 
 /// A client that has connected from inside the process.
@@ -34,7 +37,8 @@ impl Connector {
     /// A connector, and where the event loop receives the new clients.
     pub(super) fn new(waker: Arc<Waker>) -> (Connector, Receiver<LocalClient>) {
         let (new, clients) = channel();
-        (Connector { new, waker, lacks_store: Arc::default(), last_scrape_seconds: Arc::default() }, clients)
+        let (lacks_store, last_scrape_seconds, longest_turn) = Default::default();
+        (Connector { new, waker, lacks_store, last_scrape_seconds, longest_turn }, clients)
     }
 
     /// See [`Broker::lacks_store`](plimsoll_core::engine::broker::Broker::lacks_store).
@@ -53,6 +57,15 @@ impl Connector {
 
     pub(super) fn last_scrape_seconds(&self) -> u64 {
         self.last_scrape_seconds.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn note_turn(&self, begun_ns: u64, now_ns: u64) {
+        self.longest_turn.note(begun_ns, now_ns);
+    }
+
+    /// Of the event loop, in the last minute or two.
+    pub(crate) fn longest_turn(&self) -> Duration {
+        Duration::from_nanos(self.longest_turn.ns(monotonic_ns()))
     }
 
     /// Opens a connection. `peer` is the address of the person or program behind it, to be shown to people. One word.

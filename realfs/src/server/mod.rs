@@ -1,4 +1,4 @@
-//! What runs the broker: one event loop with its sockets, and threads for the disk.
+//! What runs the broker: one event loop with its sockets, threads for the disk, and threads that send large replies.
 //!
 //! The broker in `plimsoll_core` decides everything. This module tells it what happened and carries out its effects. It never
 //! decides about offsets, acknowledgements, order or recovery, and can't name a level of acknowledgement (a house rule checks that).
@@ -22,9 +22,11 @@ mod inject;
 mod link;
 mod listener;
 mod local;
+mod longest_turn;
 mod memory;
 mod net;
 mod options;
+mod outgoing;
 mod output;
 mod pair;
 mod pair_addresses;
@@ -32,12 +34,14 @@ pub(crate) mod partner_probe;
 mod passwords;
 mod plaintext;
 mod polling;
+mod pool;
 mod preflight;
 mod process;
 mod relay;
 mod report;
 mod sealed;
 mod secure;
+mod senders;
 mod signals;
 mod socket;
 mod standby;

@@ -2,42 +2,34 @@
 
 use super::disk::Disk;
 use super::handshake::HandshakeError;
+use super::outgoing::{Outgoing, SendEnd};
 use super::plaintext;
-use super::socket::Socket;
+use super::senders::Transfer;
+use super::socket::{SharedSocket, Socket};
 use super::waiting::Turn;
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::Bytes;
 use mio::event::Event;
 use plimsoll_core::engine::event::RECEIVED_BYTES_MAX;
 use rustix::buffer::spare_capacity;
-use rustix::fd::OwnedFd;
 use rustix::net::{RecvFlags, sockopt};
-use std::collections::VecDeque;
-use std::io::{self, ErrorKind, IoSlice, Read, Write};
-use std::sync::Arc;
+use std::io::{self, ErrorKind, Read};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 /// The most bytes that one call receives.
 pub(crate) const RECEIVE_BYTES: usize = RECEIVED_BYTES_MAX as usize;
-/// Pieces up to this size are joined before they are sent. Most replies have only about twelve bytes.
-const JOIN_BYTES: usize = 512;
-/// A joined piece doesn't grow beyond this.
-const JOINED_BYTES: usize = 16 << 10;
-/// The most bytes that one sendfile sends. They are read into the page cache first.
-const FILE_PIECE_BYTES: u64 = 256 << 10;
-/// After so many bytes from files it is the next connection's turn.
-const FILE_TURN_BYTES: u64 = 1 << 20;
-/// The most pieces that one system call sends.
-const SLICES: usize = 64;
 
 /// The connection of a client.
 pub(crate) struct Connection {
-    stream: Socket,
+    stream: SharedSocket,
+    /// One of the [`Senders`](super::senders::Senders) has its socket.
+    pub(super) is_lent: bool,
     /// The TLS handshake is not finished.
     handshaking: bool,
     /// The first bytes have shown that the client speaks TLS.
     speaks_tls: bool,
     /// What is to be sent.
-    out: VecDeque<Out>,
+    pub(super) out: Outgoing,
     /// The broker wants input from it. `false` is flow control.
     pub(crate) reading: bool,
     /// The kernel may have input from it.
@@ -61,19 +53,6 @@ pub(crate) struct Connection {
     /// It is on the list of connections that have something to receive.
     pub(crate) to_receive: bool,
     pub(super) turn: Turn,
-}
-
-enum Out {
-    Bytes(Bytes),
-    /// Several small pieces.
-    Joined(BytesMut),
-    /// A range of a file. `warm`: its next piece is in the page cache.
-    File {
-        fd: Arc<OwnedFd>,
-        position: u64,
-        length: u64,
-        warm: bool,
-    },
 }
 
 /// The result of one attempt to receive.
@@ -121,8 +100,9 @@ impl Connection {
         Connection {
             handshaking: matches!(stream, Socket::Tls(_)),
             speaks_tls: false,
-            stream,
-            out: VecDeque::new(),
+            stream: SharedSocket::new(stream),
+            is_lent: false,
+            out: Outgoing::default(),
             reading: true,
             readable: false,
             is_streaming: false,
@@ -149,28 +129,47 @@ impl Connection {
 
     /// Receives once. `scratch` has [`RECEIVE_BYTES`].
     pub(crate) fn receive(&mut self, scratch: &mut [u8]) -> Received {
-        let read = match self.refuse_plaintext() {
-            Ok(true) => return Received::Plaintext,
-            looked => looked.and_then(|_| self.read(scratch)),
-        };
+        if let Some(refused) = self.refuse_plaintext() {
+            return refused;
+        }
+        self.readable = false;
+        let read = self.read(scratch);
+        self.note_read(read)
+    }
+
+    /// The job of receiving once during the TLS handshake, or else the result at once.
+    pub(super) fn lend_for_handshake(&mut self) -> Result<impl FnOnce() -> Transfer + use<>, Received> {
+        if let Some(refused) = self.refuse_plaintext() {
+            return Err(refused);
+        }
+        (self.is_lent, self.readable) = (true, false);
+        let stream = self.stream.clone();
+        Ok(move || {
+            let mut scratch = [0; RECEIVE_BYTES];
+            let read = stream.lock().read(&mut scratch);
+            Transfer::Handshake(read.map(|length| Bytes::copy_from_slice(&scratch[..length])))
+        })
+    }
+
+    /// `readable` was cleared before the read. It stays set if the kernel has reported more input since.
+    pub(super) fn note_read(&mut self, read: io::Result<Bytes>) -> Received {
         match read {
             Ok(bytes) if bytes.is_empty() => {
-                self.readable = false;
                 self.input_ended = true;
                 Received::End
             }
             Ok(bytes) => {
                 self.is_streaming = bytes.len() == RECEIVE_BYTES;
-                // Fewer bytes than asked for mean that the kernel has no more now, and reports when it has (epoll(7)). But it doesn't
-                // report the end of the input a second time.
-                self.readable = self.is_streaming || self.ending || self.stream.has_ended();
+                // Fewer bytes than asked for mean that the kernel has no more now, and reports when it has (epoll(7)).
+                // But it doesn't report the end of the input a second time.
+                self.readable |= self.is_streaming || self.ending || self.stream.lock().has_ended();
                 Received::Bytes(bytes)
             }
-            Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                self.readable = false;
+            Err(error) if error.kind() == ErrorKind::WouldBlock => Received::Nothing,
+            Err(error) if error.kind() == ErrorKind::Interrupted => {
+                self.readable = true;
                 Received::Nothing
             }
-            Err(error) if error.kind() == ErrorKind::Interrupted => Received::Nothing,
             Err(error) => HandshakeError::of(&error).map_or(Received::Broken, Received::Refused),
         }
     }
@@ -178,39 +177,35 @@ impl Connection {
     /// The result takes no more memory than its bytes. Otherwise a client that sends single bytes would occupy a large
     /// buffer for each of them (P13).
     fn read(&mut self, scratch: &mut [u8]) -> io::Result<Bytes> {
-        if !self.is_streaming || matches!(self.stream, Socket::Tls(_)) {
-            let length = self.stream.read(scratch)?;
+        let mut stream = self.stream.lock();
+        if !self.is_streaming || matches!(*stream, Socket::Tls(_)) {
+            let length = stream.read(scratch)?;
             return Ok(Bytes::copy_from_slice(&scratch[..length]));
         }
         let mut bytes = Vec::with_capacity(RECEIVE_BYTES);
-        rustix::net::recv(&self.stream, spare_capacity(&mut bytes), RecvFlags::empty())?;
+        rustix::net::recv(&*stream, spare_capacity(&mut bytes), RecvFlags::empty())?;
         Ok(if bytes.len() == RECEIVE_BYTES { bytes.into() } else { Bytes::copy_from_slice(&bytes) })
     }
 
-    fn refuse_plaintext(&mut self) -> io::Result<bool> {
-        let (Socket::Tls(tls), false) = (&self.stream, self.speaks_tls) else { return Ok(false) };
-        self.speaks_tls = !plaintext::refuse(tls.socket())?;
-        Ok(!self.speaks_tls)
-    }
-
-    /// Adds bytes to what is to be sent.
-    pub(crate) fn push_bytes(&mut self, bytes: Bytes) {
-        // Most replies are sent before the next one comes.
-        if bytes.len() > JOIN_BYTES || (self.out.is_empty() && !bytes.is_empty()) {
-            self.out.push_back(Out::Bytes(bytes));
-            return;
+    /// Looks at the first bytes on a TLS port. `None`: receiving can go on.
+    fn refuse_plaintext(&mut self) -> Option<Received> {
+        if !self.handshaking || self.speaks_tls {
+            return None;
         }
-        match self.out.back_mut() {
-            Some(Out::Joined(joined)) if joined.len() + bytes.len() <= JOINED_BYTES => joined.extend_from_slice(&bytes),
-            _ if bytes.is_empty() => {}
-            _ => self.out.push_back(Out::Joined(BytesMut::from(&bytes[..]))),
-        }
-    }
-
-    /// Adds a range of a file to what is to be sent.
-    pub(crate) fn push_file(&mut self, fd: Arc<OwnedFd>, position: u64, length: u64) {
-        if length > 0 {
-            self.out.push_back(Out::File { fd, position, length, warm: false });
+        let is_refused = match &*self.stream.lock() {
+            Socket::Tls(tls) => plaintext::refuse(tls.socket()),
+            _ => Ok(false),
+        };
+        match is_refused {
+            Ok(true) => Some(Received::Plaintext),
+            Ok(false) => {
+                self.speaks_tls = true;
+                None
+            }
+            Err(error) => {
+                self.readable = false;
+                Some(self.note_read(Err(error)))
+            }
         }
     }
 
@@ -222,7 +217,7 @@ impl Connection {
 
     /// Whether everything has been sent.
     pub(crate) fn is_empty(&self) -> bool {
-        self.out.is_empty() && !self.stream.has_unsent()
+        !self.is_lent && self.out.is_empty() && !self.stream.lock().has_unsent()
     }
 
     /// The TLS handshake is not finished.
@@ -232,7 +227,7 @@ impl Connection {
 
     /// Whether the TLS handshake has been finished since the last call.
     pub(crate) fn has_finished_handshake(&mut self) -> bool {
-        let has_finished = self.handshaking && !self.stream.is_handshaking();
+        let has_finished = self.handshaking && !self.stream.lock().is_handshaking();
         self.handshaking &= !has_finished;
         has_finished
     }
@@ -240,115 +235,64 @@ impl Connection {
     /// To be called when the next piece of the file is in the page cache.
     pub(crate) fn warmed(&mut self) {
         self.warming = false;
-        if let Some(Out::File { warm, .. }) = self.out.front_mut() {
-            *warm = true;
-        }
+        self.out.warmed();
     }
 
-    /// Sends as much as the kernel takes, and returns how many bytes that was. [`Disk::warm`] is given `token` as the name of this
+    /// Sends for one turn, and returns how many bytes that was. [`Disk::warm`] is given `token` as the name of this
     /// connection.
     pub(crate) fn flush(&mut self, token: u64, disk: &mut Disk) -> (u64, Flushed) {
-        let mut sent = 0;
-        let mut from_files = 0;
-        loop {
-            if self.is_empty() {
-                return (sent, Flushed::Empty);
-            }
-            if !self.writable || self.warming || (self.handshaking && !self.stream.has_unsent()) {
-                return (sent, Flushed::Waiting);
-            }
-            if from_files >= FILE_TURN_BYTES {
-                return (sent, Flushed::More);
-            }
-            let result = match self.out.front() {
-                _ if self.stream.has_unsent() => self.stream.send_rest().map(|()| 0),
-                Some(Out::File { .. }) => match self.send_file(token, disk) {
-                    Some(result) => result.inspect(|n| from_files += n),
-                    None => continue,
-                },
-                _ => self.send_bytes(),
-            };
-            match result {
-                Ok(n) => sent += n,
-                Err(error) if error.kind() == ErrorKind::WouldBlock => self.writable = false,
-                Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(_) => return (sent, Flushed::Broken),
-            }
+        if !self.can_send() {
+            return (0, if self.is_empty() { Flushed::Empty } else { Flushed::Waiting });
         }
+        self.writable = false;
+        let (sent, end) = self.out.send(&mut self.stream.lock());
+        (sent, self.note_sent(end, token, disk))
     }
 
-    fn send_bytes(&mut self) -> io::Result<u64> {
-        let mut slices = [IoSlice::new(&[]); SLICES];
-        let (mut used, mut wanted) = (0, 0);
-        for (slice, out) in slices.iter_mut().zip(&self.out) {
-            *slice = match out {
-                Out::Bytes(bytes) => IoSlice::new(bytes),
-                Out::Joined(bytes) => IoSlice::new(bytes),
-                Out::File { .. } => break,
-            };
-            used += 1;
-            wanted += slice.len();
-        }
-        let sent = self.stream.write_vectored(&slices[..used])?;
-        // If the kernel took less, it reports when it takes more.
-        self.writable = self.stream.takes_more(sent == wanted);
-        let mut rest = sent;
-        while rest > 0 {
-            let left = match self.out.front_mut() {
-                Some(Out::Bytes(bytes)) => advance(bytes, &mut rest),
-                Some(Out::Joined(bytes)) => advance(bytes, &mut rest),
-                _ => break,
-            };
-            if left == 0 {
-                self.out.pop_front();
-            }
-        }
-        Ok(sent as u64)
-    }
-
-    /// Sends a piece of the file that is next. `None`: it must be read from the device first.
-    fn send_file(&mut self, token: u64, disk: &mut Disk) -> Option<io::Result<u64>> {
-        let Some(Out::File { fd, position, length, warm }) = self.out.front_mut() else { return None };
-        let piece = (*length).min(FILE_PIECE_BYTES);
-        if !*warm && !Disk::is_cached(fd, *position, piece) {
-            self.warming = true;
-            disk.warm(token, fd.clone(), *position, piece as u32);
+    /// The job of sending for one turn. `None`: nothing can be sent now.
+    pub(super) fn lend_for_sending(&mut self) -> Option<impl FnOnce() -> Transfer + use<>> {
+        if !self.can_send() || self.handshaking {
             return None;
         }
-        let sent = match self.stream.send_file(fd, *position, piece as usize) {
-            // The file has become shorter. There are no bytes to send in place of the missing ones.
-            Ok(0) => return Some(Err(ErrorKind::UnexpectedEof.into())),
-            Ok(sent) => sent as u64,
-            Err(error) => return Some(Err(error)),
-        };
-        *position += sent;
-        *length -= sent;
-        // If the kernel took only a part of the piece, the rest is still in the page cache.
-        *warm &= sent < piece;
-        if *length == 0 {
-            self.out.pop_front();
+        (self.is_lent, self.writable) = (true, false);
+        let (stream, mut out) = (self.stream.clone(), std::mem::take(&mut self.out));
+        Some(move || {
+            let (bytes, end) = out.send(&mut stream.lock());
+            Transfer::Sent { bytes, end, rest: out }
+        })
+    }
+
+    fn can_send(&self) -> bool {
+        self.writable && !self.warming
+    }
+
+    /// `writable` was cleared before sending. It stays set if the kernel has reported room since.
+    pub(super) fn note_sent(&mut self, end: SendEnd, token: u64, disk: &mut Disk) -> Flushed {
+        self.writable |= !matches!(end, SendEnd::Blocked);
+        match end {
+            SendEnd::Empty if self.out.is_empty() => Flushed::Empty,
+            SendEnd::Blocked if !self.writable => Flushed::Waiting,
+            SendEnd::Empty | SendEnd::Blocked | SendEnd::TurnOver => Flushed::More,
+            SendEnd::Handshaking => Flushed::Waiting,
+            SendEnd::Uncached { fd, position, length } => {
+                self.warming = true;
+                disk.warm(token, fd, position, length);
+                Flushed::Waiting
+            }
+            SendEnd::Broken => Flushed::Broken,
         }
-        Some(Ok(sent))
     }
 
     /// Closes the sending direction. Returns the socket, because the client may still be sending.
-    pub(crate) fn end(mut self) -> Socket {
-        self.stream.end();
+    pub(crate) fn end(self) -> SharedSocket {
+        self.stream.lock().end();
         self.stream
     }
 
-    /// The socket.
-    pub(crate) fn stream(&mut self) -> &mut Socket {
-        &mut self.stream
+    /// The socket. This waits for a thread that is using it.
+    pub(crate) fn stream(&self) -> MutexGuard<'_, Socket> {
+        self.stream.lock()
     }
-}
-
-/// Removes up to `rest` bytes from the front, and subtracts them from `rest`. Returns how many bytes are left.
-fn advance(bytes: &mut impl Buf, rest: &mut usize) -> usize {
-    let n = bytes.remaining().min(*rest);
-    bytes.advance(n);
-    *rest -= n;
-    bytes.remaining()
 }
 
 /// Receives input and drops it. `true`: the client sends nothing more.

@@ -12,6 +12,10 @@ const POLL_MANY_NS: u64 = 300_000;
 const IDLE_NS: u64 = POLL_MANY_NS;
 /// One message can cause a few rounds: for its producer, and for its consumers. Polling begins with this one.
 const BUSY_ROUNDS: u32 = 4;
+/// If the loop offers its processor to others and gets it back only after this time, they keep it for whole time
+/// slices. A thread that sleeps gets it back sooner, so the loop does not poll for a while.
+const LONG_YIELD_NS: u64 = 1_000_000;
+const PAUSE_NS: u64 = 50_000_000;
 
 /// See the module.
 #[derive(Default)]
@@ -21,6 +25,7 @@ pub(super) struct Polling {
     slept_ns: u64,
     /// The rounds of replies since the loop was idle.
     rounds: u32,
+    paused_until_ns: u64,
 }
 
 impl Polling {
@@ -33,13 +38,20 @@ impl Polling {
         self.slept_ns += ns;
     }
 
+    /// The loop has offered its processor to other threads.
+    pub(super) fn yielded(&mut self, begun_ns: u64, now_ns: u64) {
+        if now_ns - begun_ns > LONG_YIELD_NS {
+            self.paused_until_ns = now_ns + PAUSE_NS;
+        }
+    }
+
     /// The loop has sent replies to so many connections.
     pub(super) fn replied(&mut self, now_ns: u64, connections: usize) {
         if std::mem::take(&mut self.slept_ns) > IDLE_NS {
             self.rounds = 0;
         }
         self.rounds = self.rounds.saturating_add(1);
-        if self.rounds >= BUSY_ROUNDS {
+        if self.rounds >= BUSY_ROUNDS && now_ns >= self.paused_until_ns {
             self.until_ns = now_ns + if connections > 1 { POLL_MANY_NS } else { POLL_NS };
         }
     }
@@ -70,5 +82,16 @@ mod tests {
         assert_eq!(polls(&mut polling, 5_000_000), 0);
         assert_eq!(polls(&mut polling, 60_000), 100);
         assert_eq!(polls(&mut polling, 500_000), 0);
+    }
+
+    #[test]
+    fn the_loop_does_not_poll_while_others_need_its_processor() {
+        let mut polling = Polling::default();
+        polling.yielded(0, LONG_YIELD_NS);
+        assert_eq!(polls(&mut polling, 60_000), 99);
+        polling.yielded(polling.until_ns - 2 * LONG_YIELD_NS, polling.until_ns);
+        assert_eq!(polls(&mut polling, 60_000), 0);
+        polling.until_ns += PAUSE_NS;
+        assert_eq!(polls(&mut polling, 60_000), 100);
     }
 }

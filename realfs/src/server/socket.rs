@@ -9,6 +9,7 @@ use rustix::io::Errno;
 use rustls::pki_types::CertificateDer;
 use std::io::{self, IoSlice, Read, Write};
 use std::net::{Shutdown, SocketAddr};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The most bytes of a file that are sent at once without sendfile.
 const COPIED_BYTES: usize = 64 << 10;
@@ -18,6 +19,20 @@ pub(crate) enum Socket {
     Tcp(TcpStream),
     Unix(UnixStream),
     Tls(Box<Encrypted<TcpStream>>),
+}
+
+/// A socket that the event loop can lend to another thread.
+#[derive(Clone)]
+pub(crate) struct SharedSocket(Arc<Mutex<Socket>>);
+
+impl SharedSocket {
+    pub(crate) fn new(socket: Socket) -> SharedSocket {
+        SharedSocket(Arc::new(Mutex::new(socket)))
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, Socket> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 impl Socket {

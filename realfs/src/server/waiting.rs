@@ -1,4 +1,7 @@
-//! Finds out whether all active clients wait for a reply. Then a force in the event loop delays nobody.
+//! Finds out whom long work in the event loop would delay. A force delays nobody if all active clients wait for a
+//! reply, and a large reply delays nobody if its client is the only one.
+
+use plimsoll_core::engine::effect::ConnectionId;
 
 /// A client that has got a reply counts as active for at least this long, and at most twice as long.
 const PERIOD_NS: u64 = 10_000_000;
@@ -6,6 +9,9 @@ const PERIOD_NS: u64 = 10_000_000;
 const WAITING_BYTES: usize = 4 << 10;
 /// With more from all clients together the loop has enough work to go on during a force, and two switches between threads hardly count.
 const ALL_BYTES: usize = 32 << 10;
+
+/// For so many periods after requests from two clients, more of both are expected.
+const SHARED_PERIODS: u64 = 100;
 
 /// The period in which a client may have sent more. `None`: it waits.
 pub(super) type Turn = Option<u64>;
@@ -18,11 +24,24 @@ pub(super) struct Waiting {
     turns: [u64; 2],
     /// What was received since the last reply.
     bytes: usize,
+    last_client: Option<ConnectionId>,
+    /// The first period in which that client counts as the only one.
+    alone_from: u64,
 }
 
 impl Waiting {
     pub(super) fn all_wait(&self) -> bool {
         self.turns == [0, 0] && self.bytes <= ALL_BYTES
+    }
+
+    pub(super) fn has_several_clients(&self) -> bool {
+        self.period < self.alone_from
+    }
+
+    pub(super) fn note_client(&mut self, client: ConnectionId) {
+        if self.last_client.replace(client).is_some_and(|last| last != client) {
+            self.alone_from = self.period + SHARED_PERIODS;
+        }
     }
 
     pub(super) fn advance(&mut self, now_ns: u64) {
@@ -56,6 +75,20 @@ impl Waiting {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_client_is_alone_when_no_other_has_sent_for_a_while() {
+        let mut waiting = Waiting::default();
+        waiting.note_client(ConnectionId(1));
+        waiting.note_client(ConnectionId(1));
+        assert!(!waiting.has_several_clients());
+        waiting.note_client(ConnectionId(2));
+        waiting.advance((SHARED_PERIODS - 1) * PERIOD_NS);
+        waiting.note_client(ConnectionId(2));
+        assert!(waiting.has_several_clients());
+        waiting.advance(SHARED_PERIODS * PERIOD_NS);
+        assert!(!waiting.has_several_clients());
+    }
 
     #[test]
     fn a_client_is_active_from_its_reply_until_it_sends_or_stays_silent() {

@@ -508,3 +508,21 @@ fn a_burst_of_work_on_names_completes_whatever_its_size() {
         }
     }
 }
+
+#[test]
+fn a_deferred_read_waits_for_its_turn_and_keeps_its_file_open() {
+    let mut bench = Bench::new(100);
+    let file = bench.create(1, "a");
+    let content = vec![7; LARGE_READ_BYTES as usize];
+    bench.done(write(file, 0, &content));
+    bench.disk.defer_large_reads(true);
+    let large = bench.emit(read(file, 0, LARGE_READ_BYTES));
+    assert_eq!(bench.done(read(file, 0, 1)), Outcome::Read(vec![7].into()));
+    bench.done(Effect::Remove { path: "a".into() });
+    let close = bench.emit(Effect::CloseFile { file });
+    assert!(!bench.completed.contains_key(&large) && !bench.disk.has_completions() && !bench.disk.fall_asleep());
+    assert!(bench.disk.begin_large_read() && !bench.disk.begin_large_read());
+    bench.wait(close).unwrap();
+    assert_eq!(bench.completed[&large], Ok(Outcome::Read(content.into())));
+    assert_eq!(bench.disk.descriptors.open, 0);
+}

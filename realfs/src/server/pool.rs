@@ -1,4 +1,4 @@
-//! The threads that wait for the disk, with a queue of jobs and a list of results.
+//! Threads for the disk or for sockets, with a queue of jobs and a list of results.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -52,7 +52,11 @@ struct Done<T> {
 
 impl<T: Send + 'static> Pool<T> {
     /// Starts the threads. They call `wake` when there is a result after [`Pool::fall_asleep`] has returned `true`.
-    pub(super) fn start(threads: usize, wake: impl Fn() + Send + Sync + 'static) -> std::io::Result<Pool<T>> {
+    pub(super) fn start(
+        name: &str,
+        threads: usize,
+        wake: impl Fn() + Send + Sync + 'static,
+    ) -> std::io::Result<Pool<T>> {
         let shared = Arc::new(Shared {
             todo: Mutex::new(Todo {
                 commits: VecDeque::new(),
@@ -68,7 +72,7 @@ impl<T: Send + 'static> Pool<T> {
         let pool = Pool { shared, held: Vec::new() };
         for index in 0..threads.max(1) {
             let shared = pool.shared.clone();
-            thread::Builder::new().name(format!("disk-{index}")).spawn(move || shared.work())?;
+            thread::Builder::new().name(format!("{name}-{index}")).spawn(move || shared.work())?;
         }
         Ok(pool)
     }
