@@ -166,7 +166,8 @@ def plimsoll(parent: Path | str | None, program: Path, *flags: str, uses_tls: bo
 
 def make_certificate(directory: str) -> None:
     command = f"""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=broker
-        -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE -out {CERTIFICATE} -keyout {KEY}"""
+        -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE
+        -out {CERTIFICATE} -keyout {KEY}"""
     subprocess.run(command.split(), cwd=directory, check=True, capture_output=True)
 
 

@@ -97,7 +97,9 @@ class Bench:
                 found = {name: times[int(len(times) * share)] / 1000 for name, share in PERCENTILES.items()}
                 for name in ["p99"] if who else PERCENTILES:
                     yield f"{work.name}: {who}{name}, ms", found[name]
-                if idle_p99.setdefault(who, found["p99"]) and work.name != "idle":
+                if work.name == "idle":
+                    idle_p99[who] = found["p99"]
+                else:
                     yield f"{work.name}: {who}p99 ÷ idle", found["p99"] / idle_p99[who]
 
     def sample(self, action: list[object], work: BulkWork) -> list[int]:
@@ -107,12 +109,13 @@ class Bench:
             work.prepare()
             os.sync()
             command = [str(generator()), *map(str, action)]
-            with subprocess.Popen(command, cwd=self.server.directory, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as it:
-                assert it.stdout
-                it.stdout.readline()
+            pipe = subprocess.PIPE
+            with subprocess.Popen(command, cwd=self.server.directory, stdin=pipe, stdout=pipe) as publisher:
+                assert publisher.stdout
+                publisher.stdout.readline()
                 work.run()
-                output, _ = it.communicate(timeout=CLIENT_SECONDS)
-            if it.returncode != 0:
+                output, _ = publisher.communicate(timeout=CLIENT_SECONDS)
+            if publisher.returncode != 0:
                 sys.exit(f"the small publish beside {work.name} failed:\n{self.server.log_tail()}")
             times += json.loads(output)
         return times
