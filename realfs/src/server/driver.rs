@@ -298,7 +298,8 @@ impl<'a> Driver<'a> {
             self.backend.disk.set_lone(self.backend.waiting.all_wait());
             self.backend.disk.run_deferred();
             self.backend.disk.close_unused(self.told_ns);
-            self.backend.disk.defer_large_reads(self.hands_off_bulk_work());
+            let hands_off = self.hands_off_bulk_work();
+            self.backend.disk.defer_large_reads(hands_off);
             if self.backend.disk.has_completions() && self.told_ns < self.looked_ns + STEP_NS {
                 continue;
             }
