@@ -23,6 +23,16 @@ RULES = [
     # The clock decides where a queue can begin.
     "from.time_ms is in the future",
     "from.time_ms looks like seconds",
+    # Each topic has its own limit for a message.
+    "raise its max-message-bytes",
+    # Which priorities there are depends on the topic, and they exclude other partitions.
+    "has no priorities",
+    "has the priorities 0 to",
+    "each priority is a partition",
+    # Only the broker knows its time zones, its cron patterns, and where a page of a list has ended.
+    "is no time zone",
+    "cron pattern",
+    "take it from `next` of the previous answer",
 ]
 
 

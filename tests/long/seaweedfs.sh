@@ -3,7 +3,7 @@
 
 # Installs `weed` under target/, unless it is on the PATH.
 install_seaweedfs() {
-    local tools=$PWD/target/tools
+    local tools=$PWD/target/seaweedfs
     PATH=$tools/bin:$PATH
     if command -v weed >/dev/null; then
         return
