@@ -120,10 +120,11 @@ fn alerts_fire_when_they_should() {
 fn alerts_and_dashboard_use_metrics_that_exist() {
     let (data, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (broker, page) = broker_with_page(data.path(), &["--copy", copy.path().to_str().unwrap()]);
-    let mut consumer = busy(broker.address());
+    let _consumer = busy(broker.address());
     // Only a schedule that is late or skips runs has metrics of its own. Nobody takes the job of this one.
     let every_second = ["*"; 6].join("%20");
-    assert!(consumer.ask(&format!("SCHEDULE @orders s set cron={every_second} overlap=skip")).starts_with("SCHEDULE "));
+    let set = format!("SCHEDULE @orders s set cron={every_second} overlap=skip");
+    assert!(Connection::open(broker.address()).ask(&set).starts_with("SCHEDULE "));
     let begun = Instant::now();
     while !get(&page, "/metrics").contains("plimsoll_schedule_skipped_runs{") {
         assert!(begun.elapsed() < PATIENCE, "no run is skipped");
