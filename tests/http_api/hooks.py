@@ -29,6 +29,9 @@ RULES = [
     "has no priorities",
     "has the priorities 0 to",
     "each priority is a partition",
+    # They also exclude a queue with order=key, whichever comes first.
+    "which priorities would break",
+    "which would break order=key",
     # Only the broker knows its time zones, its cron patterns, and where a page of a list has ended.
     "is no time zone",
     "cron pattern",
