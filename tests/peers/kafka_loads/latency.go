@@ -31,14 +31,33 @@ import (
 // The bare loop writes into space that it has written before, as the broker does.
 const bareFileBytes = 4 << 20
 
+// Kafka serves one request of a connection at a time. With a single one, the figures would only show that queue.
+const steadyConnections = 20
+
+type publisher struct {
+	broker *connection
+	batch  kmsg.RecordBatch
+	sentAt chan time.Time
+}
+
+func newPublisher(broker *connection, producer kmsg.InitProducerIDResponse) publisher {
+	batch := newBatch(producer.ProducerID, producer.ProducerEpoch)
+	addRecord(&batch, bytes.Repeat([]byte("0"), firstBytes))
+	return publisher{broker: broker, batch: batch, sentAt: make(chan time.Time, 1<<16)}
+}
+
 // runLatencyAction returns false if it does not know the action.
 func runLatencyAction(action string, arguments []string) bool {
 	switch action {
 	case "steady":
-		broker := dial(arguments[0])
-		steady(broker, arguments[1], number(arguments[2]), broker.newProducer())
+		var publishers []publisher
+		for range steadyConnections {
+			broker := dial(arguments[0])
+			publishers = append(publishers, newPublisher(broker, broker.newProducer()))
+		}
+		steady(publishers, arguments[1], number(arguments[2]))
 	case "steady-bare":
-		steady(bareBroker(), "bare", number(arguments[0]), kmsg.InitProducerIDResponse{})
+		steady([]publisher{newPublisher(bareBroker(), kmsg.InitProducerIDResponse{})}, "bare", number(arguments[0]))
 	case "flood":
 		flood(dial(arguments[0]), arguments[1], arguments[2], arguments[3], number(arguments[4]))
 	case "connect":
@@ -55,7 +74,7 @@ func runLatencyAction(action string, arguments []string) bool {
 
 // steady prints a line when it begins, and at the end the microseconds that each publish has taken. It never waits for
 // a response before it sends, so a broker that stalls delays all the messages of that time, and not only one.
-func steady(broker *connection, topic string, rate int, producer kmsg.InitProducerIDResponse) {
+func steady(publishers []publisher, topic string, rate int) {
 	debug.SetGCPercent(-1)
 	var hasEnded atomic.Bool
 	go func() {
@@ -63,29 +82,40 @@ func steady(broker *connection, topic string, rate int, producer kmsg.InitProduc
 		check(err)
 		hasEnded.Store(true)
 	}()
-	sentAt := make(chan time.Time, 60*rate)
-	go func() {
-		defer close(sentAt)
-		batch := newBatch(producer.ProducerID, producer.ProducerEpoch)
-		addRecord(&batch, bytes.Repeat([]byte("0"), firstBytes))
-		for due := time.Now(); !hasEnded.Load(); batch.FirstSequence++ {
-			request := produceRequest(topic, 0, seal(batch, "none"))
-			due = due.Add(time.Second / time.Duration(rate))
-			time.Sleep(time.Until(due))
-			sentAt <- time.Now()
-			broker.send(request)
-		}
-	}()
+	var receivers sync.WaitGroup
+	var lock sync.Mutex
 	var microseconds []int64
-	for sent := range sentAt {
-		broker.expectProduced()
-		microseconds = append(microseconds, time.Since(sent).Microseconds())
-		if len(microseconds) == 1 {
-			fmt.Println("publishing")
-		}
+	for _, each := range publishers {
+		receivers.Add(1)
+		go func() {
+			defer receivers.Done()
+			for sent := range each.sentAt {
+				each.broker.expectProduced()
+				took := time.Since(sent)
+				lock.Lock()
+				microseconds = append(microseconds, took.Microseconds())
+				if len(microseconds) == len(publishers) {
+					fmt.Println("publishing")
+				}
+				lock.Unlock()
+			}
+		}()
 	}
-	// The first one is from before the bulk work.
-	check(json.NewEncoder(os.Stdout).Encode(microseconds[1:]))
+	for count, due := 0, time.Now(); !hasEnded.Load(); count++ {
+		next := &publishers[count%len(publishers)]
+		request := produceRequest(topic, 0, seal(next.batch, "none"))
+		next.batch.FirstSequence++
+		due = due.Add(time.Second / time.Duration(rate))
+		time.Sleep(time.Until(due))
+		next.sentAt <- time.Now()
+		next.broker.send(request)
+	}
+	for _, each := range publishers {
+		close(each.sentAt)
+	}
+	receivers.Wait()
+	// The first ones are from before the bulk work.
+	check(json.NewEncoder(os.Stdout).Encode(microseconds[len(publishers):]))
 }
 
 func (broker *connection) expectProduced() {

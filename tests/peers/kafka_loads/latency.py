@@ -63,7 +63,7 @@ def beside_upkeep(server: Server, arguments: argparse.Namespace) -> Rows:
         BulkWork("scrub", bench.scrub),
         BulkWork("compaction", bench.compact, bench.prepare_compaction),
         BulkWork("deletion", bench.delete, lambda: bench.fill("deleted", DELETED_COPIES)),
-        BulkWork("unread", bench.leave_replies_unread),
+        BulkWork("unread", bench.leave_replies_unread, bench.await_closes),
     ])
     if bench.connecting_seconds:
         yield "unread: a new connection, longest ms", max(bench.connecting_seconds) * 1000
@@ -183,6 +183,9 @@ class Bench:
         left = self.server.disk_bytes() - 0.9 * self.stored_bytes("deleted")
         self.generate("delete", "deleted")
         self.await_that("the deletion", lambda: self.server.disk_bytes() <= left)
+
+    def await_closes(self) -> None:
+        self.await_that("the closing of the silent clients", lambda: self.server.descriptors() < SILENT_CLIENTS / 2)
 
     def leave_replies_unread(self) -> None:
         with self.silent_clients():
