@@ -38,7 +38,7 @@ const RETRY_MS_MAX: i64 = 1_000;
 /// One cause can delay thousands of schedules, so only one is reported in this time.
 const WARNING_MS: u64 = 10_000;
 /// The [work](meter) of looking at one schedule.
-pub(super) const SCHEDULE_WORK: u64 = 8 * meter::TOPIC;
+pub(super) const SCHEDULE_WORK: u64 = 64 * meter::TOPIC;
 
 const MAY_BE_SUPERSEDED: &str = "this broker does not reach its store, so another one may have taken over and publish \
                                  the same run; bring the store or the standby back";

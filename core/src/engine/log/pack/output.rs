@@ -149,7 +149,7 @@ impl PackOutput {
             return Some(());
         }
         if frame.kind == Kind::PlainBatch && changes.is_split_cheap() {
-            return self.split(frame, keys, stamp);
+            return self.split(io, frame, keys, stamp).await;
         }
         let mut piece = BatchPiece::new(frame.offset, changes.may_hide_tombstone);
         for (offset, message) in plain.messages()? {
@@ -175,9 +175,16 @@ impl PackOutput {
     }
 
     /// Makes a frame of each row of messages that stay in a plain batch.
-    fn split(&mut self, frame: &Frame<'_>, keys: &CompactionKeys, stamp: Option<TombstoneStamp>) -> Option<()> {
+    async fn split(
+        &mut self,
+        io: &Io,
+        frame: &Frame<'_>,
+        keys: &CompactionKeys,
+        stamp: Option<TombstoneStamp>,
+    ) -> Option<()> {
         let (mut piece, mut first) = (BatchPiece::new(frame.offset, false), frame.offset);
         for (offset, message) in frame.messages()? {
+            io.work(MESSAGE_WORK).await;
             let fate = keys.fate(offset, &message, self.stamp_read);
             if let CompactionAction::Stays | CompactionAction::NeedsStamp = fate {
                 piece.push(offset, &message);
