@@ -145,6 +145,15 @@ pub(crate) fn write(fd: BorrowedFd<'_>, mut position: u64, mut bytes: &[u8]) -> 
     Ok(())
 }
 
+/// The same, and has the kernel begin to write them to the device. That is no force.
+pub(crate) fn write_through(fd: BorrowedFd<'_>, position: u64, bytes: &[u8]) -> Result<(), Errno> {
+    write(fd, position, bytes)?;
+    // Without a flag that waits, the call leaves every write error for the next force. So its result does not matter.
+    // SAFETY: it takes no pointer. rustix does not have it.
+    unsafe { libc::sync_file_range(fd.as_raw_fd(), position as _, bytes.len() as _, libc::SYNC_FILE_RANGE_WRITE) };
+    Ok(())
+}
+
 /// Writes zeros.
 pub(crate) fn reserve(fd: BorrowedFd<'_>, mut position: u64, mut length: u64) -> Result<(), Errno> {
     while length > 0 {

@@ -1,7 +1,12 @@
-//! While the broker has several clients, other threads send its large replies. They stay whole and in order (P14).
+//! While the broker has several clients, other threads check its large batches, and read, encode and send its large
+//! replies. All stay whole and in order (P14).
 
 use plimsoll_client::{Client, Delivered, Level, Options, Publication};
+use plimsoll_sim::kafka::compression::{LZ4, NONE, ZSTD};
+use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
+use plimsoll_sim::kafka::wire::{self, Parts};
 use plimsoll_tests::broker::{Broker, Connection};
+use serde_json::{Value, json};
 use std::thread;
 use tempfile::tempdir;
 
@@ -57,5 +62,59 @@ fn p14_large_and_small_replies_keep_their_order_when_sockets_fill_up() {
         }
         assert_eq!([client.line(), client.line()], ["BYE", ""]);
     }
+    assert!(broker.stop().success());
+}
+
+/// Sends a request of Kafka's about one partition of the topic `default`.
+fn send(connection: &mut Connection, api: &str, version: i16, mut body: Value, partition: Value) {
+    body["topics"] = json!([{"name": "default", "partitions": [partition]}]);
+    connection.send(wire::request(wire::api(api), version, 1, &body));
+}
+
+/// The partition of the next response.
+fn receive(connection: &mut Connection) -> Value {
+    let mut received = connection.bytes(4);
+    received.extend(connection.bytes(u32::from_be_bytes(received[..].try_into().unwrap()) as usize));
+    wire::take(&mut received).unwrap().1.partitions().next().unwrap().clone()
+}
+
+#[test]
+fn large_and_small_batches_of_kafka_keep_their_order_and_a_malformed_one_is_refused() {
+    const INVALID_RECORD: i64 = 87;
+    let dir = tempdir().unwrap();
+    let broker = Broker::start(dir.path(), &[]);
+    let [mut producer, mut consumer] = [(); 2].map(|()| Connection::open(broker.address()));
+    // Digits that don't repeat leave a compressed batch large enough for another thread.
+    let record = |number: u64| {
+        let value = format!("{:0>200}", number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        Record { time: 1, value: Some(value.into_bytes()), ..Record::default() }
+    };
+    let (mut sent, mut batches) = (Vec::new(), Vec::new());
+    // The last batch but one unpacks to more than a thread may use.
+    for (codec, count) in [(NONE, 2000), (NONE, 1), (LZ4, 2000), (NONE, 1), (ZSTD, 2000), (ZSTD, 12_000), (NONE, 1)] {
+        let first = sent.len();
+        sent.extend((first..first + count).map(|number| record(number as u64)));
+        batches.push((records::compressed(ANYBODY, codec, &sent[first..]), 0, first as i64));
+    }
+    batches.insert(1, (records::seal(ANYBODY, NONE, 2001, &records::encode(&sent[..2000])), INVALID_RECORD, -1));
+    let mut fetch = |offset: usize| {
+        send(&mut consumer, "Fetch", 12, json!({"max": 1 << 20}), json!({"offset": offset, "max": 1 << 20}));
+        records::decode_from(&receive(&mut consumer).bytes("records"), offset as i64).unwrap().records
+    };
+    assert!(fetch(0).is_empty());
+    for (batch, ..) in &batches {
+        send(&mut producer, "Produce", 7, json!({"acks": -1}), json!({"records": wire::from_bytes(batch)}));
+    }
+    for (_, error, offset) in batches {
+        let response = receive(&mut producer);
+        assert_eq!((response.int("error"), response.int("offset")), (error, offset));
+    }
+    let mut fetched = Vec::new();
+    while fetched.len() < sent.len() {
+        let more = fetch(fetched.len());
+        assert_eq!(more[0].0, fetched.len() as i64);
+        fetched.extend(more.into_iter().map(|(_, record)| record));
+    }
+    assert!(fetched == sent);
     assert!(broker.stop().success());
 }

@@ -108,7 +108,7 @@ fn works_despite(rule: &str) {
 
 #[test]
 fn a_missing_or_filtered_call_has_a_fallback() {
-    for call in ["openat2", "statx", "preadv2", "sendfile"] {
+    for call in ["openat2", "statx", "preadv2", "sendfile", "sched_setattr"] {
         for errno in ["ENOSYS", "EPERM"] {
             works_despite(&format!("{call}:error={errno}"));
         }

@@ -7,8 +7,7 @@
 //! - Each directory has a queue for changes of its names. They run one after the other.
 //! - Small writes, and reads from the page cache, run at once in the calling thread, because handing them to another thread takes longer
 //!   than doing them. All other work runs in a few threads, so that several files can be forced at the same time.
-//! - While the calling thread serves several clients, a large read waits until it has time for one, because the broker
-//!   takes long to handle the result. In another thread the read would leave its bytes in the wrong processor's cache.
+//! - While the calling thread serves several clients, it takes large reads back, to give them to its own threads.
 //!
 //! # Descriptors
 //!
@@ -26,17 +25,21 @@
 //!
 //! If no file can lose its descriptor, work waits until other work frees one. It fails only if no other work is running.
 
+mod large_reads;
 mod released;
 mod together;
 mod unused;
 
+pub(crate) use large_reads::LargeRead;
 pub use released::Completion;
 pub(crate) use unused::FailedForce;
 
 use super::FastMap;
 use super::pool::{Class, Pool};
+use super::time_slice::TimeSlice;
 use crate::calls::{self, PartialRead, failure};
 use bytes::Bytes;
+use large_reads::{LARGE_READ_BYTES, LargeReads};
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::effect::{self, Effect, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
 use plimsoll_core::engine::format::layout;
@@ -56,8 +59,6 @@ const INLINE_WRITE_BYTES: usize = 256 << 10;
 const INLINE_RESERVE_BYTES: u64 = 32 << 10;
 /// Reads up to this size first try the page cache, in the calling thread.
 const INLINE_READ_BYTES: u32 = 1 << 20;
-/// From this size on, a read is large (see the module).
-const LARGE_READ_BYTES: u32 = 128 << 10;
 /// A force may run in the calling thread if most of the last [`RECENT_FORCES`] took less than this. An average would not do: on a disk that
 /// others use too, one force in ten takes as long as all others together, and a lone producer would pay two more wakeups for each message just
 /// when they are dear.
@@ -84,10 +85,7 @@ pub struct Disk {
     pool: Pool<JobResult>,
     /// Results of the threads that are still to be handled.
     finished: VecDeque<JobResult>,
-    /// See [`Disk::defer_large_reads`].
-    defers_large_reads: bool,
-    /// Those that wait for [`Disk::begin_large_read`].
-    large_reads: VecDeque<WaitingRead>,
+    large_reads: LargeReads,
     /// Completions for the broker.
     completed: VecDeque<effect::Completion>,
     /// What [`Disk::warm`] has finished.
@@ -145,7 +143,7 @@ struct File {
     queue: VecDeque<(EffectId, Work)>,
     /// A thread is writing to it.
     writing: bool,
-    /// How many reads are under way, or deferred.
+    /// How many reads are under way.
     reading: usize,
     /// Forces that can start: the writes before them are done. Only one runs at a time. Crash story: the kernel reports a write error only
     /// once. With two forces at the same time, one gets the error, and the other succeeds although the bytes are lost.
@@ -212,14 +210,6 @@ enum JobResult {
     Unused { file: FileId, changes: u64, result: Result<(), IoError> },
 }
 
-struct WaitingRead {
-    file: FileId,
-    effect: EffectId,
-    fd: Arc<OwnedFd>,
-    position: u64,
-    length: u32,
-}
-
 impl Disk {
     /// Starts the threads for an open data directory.
     ///
@@ -250,10 +240,9 @@ impl Disk {
                 clock: 0,
             },
             waiting: VecDeque::new(),
-            pool: Pool::start("disk", threads, wake)?,
+            pool: Pool::start("disk", threads, TimeSlice::Short, wake)?,
             finished: VecDeque::new(),
-            defers_large_reads: false,
-            large_reads: VecDeque::new(),
+            large_reads: LargeReads::default(),
             completed: VecDeque::new(),
             warmed: Vec::new(),
             out: 0,
@@ -370,27 +359,6 @@ impl Disk {
         self.retry_waiting();
     }
 
-    /// Sets whether large reads wait for [`Disk::begin_large_read`].
-    pub(crate) fn defer_large_reads(&mut self, defers: bool) {
-        self.defers_large_reads = defers && !self.together.is_starting;
-    }
-
-    pub(crate) fn has_large_reads(&self) -> bool {
-        !self.large_reads.is_empty()
-    }
-
-    /// Begins the one that has waited longest. Returns false if none waits.
-    pub(crate) fn begin_large_read(&mut self) -> bool {
-        let Some(WaitingRead { file, effect, fd, position, length }) = self.large_reads.pop_front() else {
-            return false;
-        };
-        self.change(file, |file| file.reading -= 1);
-        self.read(file, &fd, effect, position, length);
-        self.pump(file);
-        self.retry_waiting();
-        true
-    }
-
     /// Whether the threads have work.
     pub(crate) fn is_running(&self) -> bool {
         self.out > 0
@@ -400,7 +368,6 @@ impl Disk {
     pub fn fall_asleep(&mut self) -> bool {
         self.completed.is_empty()
             && self.finished.is_empty()
-            && self.large_reads.is_empty()
             && self.warmed.is_empty()
             && !self.has_failed_force()
             && self.forces.deferred.is_none()
@@ -560,10 +527,6 @@ impl Disk {
 
     fn start(&mut self, id: FileId, fd: &Arc<OwnedFd>, effect: EffectId, work: Work) {
         match work {
-            Work::Read { position, length } if self.defers_large_reads && length >= LARGE_READ_BYTES => {
-                self.change(id, |file| file.reading += 1);
-                self.large_reads.push_back(WaitingRead { file: id, effect, fd: fd.clone(), position, length });
-            }
             Work::Read { position, length } => self.read(id, fd, effect, position, length),
             Work::DropCache => {
                 self.change(id, |file| file.reading += 1);
@@ -580,12 +543,18 @@ impl Disk {
                     self.start_force(id);
                 }
             },
+            // The force of a rewritten segment would otherwise have megabytes to write, and delay those of all logs.
+            Work::Write { position, bytes } if bytes.len() > INLINE_WRITE_BYTES && self.has_suffix(id, layout::TMP) => {
+                self.write(id, fd, effect, false, "write", move |fd| calls::write_through(fd, position, &bytes));
+            }
             Work::Write { position, bytes } => {
                 let inline = bytes.len() <= INLINE_WRITE_BYTES;
                 self.write(id, fd, effect, inline, "write", move |fd| calls::write(fd, position, &bytes));
             }
             // The ballast is always written: some file systems accept fallocate, and reserve nothing.
-            Work::Reserve { position, length } if length > ZEROED_BYTES_MAX && self.is_segment(id) => {
+            Work::Reserve { position, length }
+                if length > ZEROED_BYTES_MAX && self.has_suffix(id, layout::LOG_SUFFIX) =>
+            {
                 self.write(id, fd, effect, false, "write", move |fd| calls::allocate(fd, position, length));
             }
             Work::Reserve { position, length } => {
@@ -600,11 +569,17 @@ impl Disk {
 
     fn read(&mut self, id: FileId, fd: &Arc<OwnedFd>, effect: EffectId, position: u64, length: u32) {
         let mut reading = PartialRead::new(position, length);
-        let cached = if length <= INLINE_READ_BYTES { reading.try_cached(fd.as_fd()) } else { None };
-        if let Some(bytes) = cached {
-            self.completed.push_back((effect, Ok(Outcome::Read(bytes))));
-            return;
+        if self.large_reads.are_handed_off && length >= LARGE_READ_BYTES {
+            return self.add_large_read(id, fd, effect, reading);
         }
+        let cached = if length <= INLINE_READ_BYTES { reading.try_cached(fd.as_fd()) } else { None };
+        match cached {
+            Some(bytes) => self.completed.push_back((effect, Ok(Outcome::Read(bytes)))),
+            None => self.read_from_device(id, fd, effect, reading),
+        }
+    }
+
+    fn read_from_device(&mut self, id: FileId, fd: &Arc<OwnedFd>, effect: EffectId, reading: PartialRead) {
         self.change(id, |file| file.reading += 1);
         let (fd, shown) = (fd.clone(), self.shown(id));
         self.run(Class::Read, move || {
@@ -716,8 +691,8 @@ impl Disk {
         }
     }
 
-    fn is_segment(&self, id: FileId) -> bool {
-        self.files.get(&id).is_some_and(|file| file.path.ends_with(layout::LOG_SUFFIX))
+    fn has_suffix(&self, id: FileId, suffix: &str) -> bool {
+        self.files.get(&id).is_some_and(|file| file.path.ends_with(suffix))
     }
 
     /// The path of a file, for messages.
@@ -779,7 +754,7 @@ impl Disk {
 
     /// Whether work is running that may free a descriptor when it ends.
     fn is_busy(&self) -> bool {
-        self.out > 0 || self.has_large_reads() || self.forces.deferred.is_some() || !self.together.is_empty()
+        self.out > 0 || self.large_reads.running > 0 || self.forces.deferred.is_some() || !self.together.is_empty()
     }
 
     /// Work has ended and may have freed descriptors. Continues the work that waits for one, in order, until one has to wait again.

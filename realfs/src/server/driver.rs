@@ -6,9 +6,10 @@
 //! 2. Accept clients, receive requests, and wake the broker if it asked for that.
 //! 3. Tell the broker what has completed in the meantime.
 //! 4. Send the replies. They are sent last, so that all replies of a round to one client go out in one system call.
-//! 5. Do a large read, whose result takes the broker long. So small requests wait for one of those, and not for all.
+//! 5. Give large reads and computations to the workers.
 //! 6. Sleep until something happens.
 
+mod bulk_work;
 mod transfers;
 
 use super::Disk;
@@ -33,9 +34,9 @@ use super::passwords::Passwords;
 use super::polling::{POLL_NS, Polling};
 use super::relay::RelayConnection;
 use super::secure::{self, ServerTls};
-use super::senders::Senders;
 use super::signals::Signals;
 use super::socket::{SharedSocket, Socket};
+use super::workers::Workers;
 use crate::http::{StandbyState, StandbyStatus};
 use mio::net::UnixStream;
 use mio::unix::SourceFd;
@@ -104,7 +105,9 @@ pub(super) struct Pairing<'a> {
 pub(super) struct Driver<'a> {
     broker: Broker,
     backend: Backend,
-    senders: Senders,
+    workers: Workers,
+    /// Until this time the loop has a short time slice.
+    short_slice_until_ns: Option<u64>,
     poll: Poll,
     timer: OwnedFd,
     /// When the timer will expire, by `monotonic_ns`.
@@ -193,7 +196,7 @@ impl<'a> Driver<'a> {
             // If this fails, the loop sees the completions when it wakes up for another reason.
             let _ = waker.wake();
         };
-        let senders = Senders::start(wake.clone())?;
+        let workers = Workers::start(wake.clone())?;
         let root = first.root.try_clone()?;
         let disk = Disk::new(root, Arc::from(path.as_path()), options.disk_threads, shares.files, wake)?;
         let backend = Backend::new(disk, copies, options.log, addresses, passwords);
@@ -201,7 +204,8 @@ impl<'a> Driver<'a> {
         let mut driver = Driver {
             broker,
             backend,
-            senders,
+            workers,
+            short_slice_until_ns: None,
             poll,
             timer,
             alarm: None,
@@ -269,8 +273,8 @@ impl<'a> Driver<'a> {
         self.tell(Event::Start);
         loop {
             self.receive_relayed();
+            self.take_from_workers();
             self.complete();
-            self.take_back_sockets();
             self.accept();
             self.receive();
             self.wake();
@@ -284,7 +288,6 @@ impl<'a> Driver<'a> {
                 self.flush();
                 self.complete();
             }
-            self.complete_large_reads();
             if self.pairing.is_some() {
                 self.talk_to_partner();
             }
@@ -298,8 +301,7 @@ impl<'a> Driver<'a> {
             self.backend.disk.set_lone(self.backend.waiting.all_wait());
             self.backend.disk.run_deferred();
             self.backend.disk.close_unused(self.told_ns);
-            let hands_off = self.hands_off_bulk_work();
-            self.backend.disk.defer_large_reads(hands_off);
+            self.give_to_workers();
             if self.backend.disk.has_completions() && self.told_ns < self.looked_ns + STEP_NS {
                 continue;
             }
@@ -343,21 +345,6 @@ impl<'a> Driver<'a> {
                 self.backend.flush_later(id);
             }
         }
-    }
-
-    /// Large reads get as much time as the rest of the round has taken, so that small requests can't starve them.
-    fn complete_large_reads(&mut self) {
-        if !self.backend.disk.has_large_reads() {
-            return;
-        }
-        let end_ns = self.told_ns + STEP_NS.min(self.told_ns - self.looked_ns);
-        while self.backend.disk.begin_large_read() {
-            self.complete();
-            if monotonic_ns() >= end_ns {
-                break;
-            }
-        }
-        self.flush();
     }
 
     fn is_standby(&self) -> bool {
@@ -592,7 +579,6 @@ impl<'a> Driver<'a> {
         let has_work = !self.backend.to_receive.is_empty()
             || !self.backend.to_flush.is_empty()
             || self.backend.disk.has_completions()
-            || self.backend.disk.has_large_reads()
             || self.backend.copies.has_completions()
             || self.relay.as_ref().is_some_and(|relay| relay.is_readable)
             || (self.accept && !self.stopping && self.accept_after_ns <= now_ns)
@@ -602,7 +588,7 @@ impl<'a> Driver<'a> {
             // Waking up so soon would take longer than to stay awake.
             && next_wake.is_none_or(|at| at > now_ns + POLL_NS)
             && self.set_alarm(now_ns)?
-            && self.senders.fall_asleep()
+            && self.workers.fall_asleep()
             && self.backend.disk.fall_asleep();
         match self.poll.poll(events, if idle { None } else { Some(Duration::ZERO) }) {
             Ok(()) if !idle && !has_work && events.is_empty() => {
@@ -790,6 +776,7 @@ impl<'a> Driver<'a> {
 
 impl Drop for Driver<'_> {
     fn drop(&mut self) {
+        self.end_short_slice();
         for (_, connection) in std::mem::take(&mut self.backend.connections) {
             let _ = connection.end();
         }

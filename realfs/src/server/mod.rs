@@ -41,13 +41,14 @@ mod relay;
 mod report;
 mod sealed;
 mod secure;
-mod senders;
 mod signals;
 mod socket;
 mod standby;
 mod start;
 pub(crate) mod store;
+mod time_slice;
 mod waiting;
+mod workers;
 
 #[cfg(not(feature = "inject"))]
 use disk::Disk;

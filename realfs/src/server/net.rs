@@ -4,9 +4,9 @@ use super::disk::Disk;
 use super::handshake::HandshakeError;
 use super::outgoing::{Outgoing, SendEnd};
 use super::plaintext;
-use super::senders::Transfer;
 use super::socket::{SharedSocket, Socket};
 use super::waiting::Turn;
+use super::workers::Transfer;
 use bytes::Bytes;
 use mio::event::Event;
 use plimsoll_core::engine::event::RECEIVED_BYTES_MAX;
@@ -22,7 +22,7 @@ pub(crate) const RECEIVE_BYTES: usize = RECEIVED_BYTES_MAX as usize;
 /// The connection of a client.
 pub(crate) struct Connection {
     stream: SharedSocket,
-    /// One of the [`Senders`](super::senders::Senders) has its socket.
+    /// One of the [`Workers`](super::workers::Workers) has its socket.
     pub(super) is_lent: bool,
     /// The TLS handshake is not finished.
     handshaking: bool,

@@ -1,5 +1,6 @@
-//! Threads for the disk or for sockets, with a queue of jobs and a list of results.
+//! Threads for the disk or for bulk work, with a queue of jobs and a list of results.
 
+use super::time_slice::TimeSlice;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, Thread};
@@ -55,6 +56,7 @@ impl<T: Send + 'static> Pool<T> {
     pub(super) fn start(
         name: &str,
         threads: usize,
+        time_slice: TimeSlice,
         wake: impl Fn() + Send + Sync + 'static,
     ) -> std::io::Result<Pool<T>> {
         let shared = Arc::new(Shared {
@@ -72,7 +74,10 @@ impl<T: Send + 'static> Pool<T> {
         let pool = Pool { shared, held: Vec::new() };
         for index in 0..threads.max(1) {
             let shared = pool.shared.clone();
-            thread::Builder::new().name(format!("{name}-{index}")).spawn(move || shared.work())?;
+            thread::Builder::new().name(format!("{name}-{index}")).spawn(move || {
+                time_slice.apply();
+                shared.work();
+            })?;
         }
         Ok(pool)
     }

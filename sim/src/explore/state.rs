@@ -263,6 +263,7 @@ impl World {
         let has_priorities = dice.percent_aside("a topic has priorities", percent);
         history.xadd_replicated = config.xadd_replicated;
         let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
+        machine.workers.are_used = dice.percent_aside("other threads compute", 50);
         machine.mutant = mutant.and_then(Mutant::of_copies);
         machine.now.wall_ms += if has_right_clock { UNTIL_CLOCK_COUNTS_MS } else { 0 };
         let mut world = World {

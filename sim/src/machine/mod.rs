@@ -8,6 +8,7 @@ mod relay;
 mod stall;
 mod store;
 mod tools;
+mod workers;
 
 pub(crate) use pair::{PairState, SimLink};
 pub use stall::Stall;
@@ -175,6 +176,7 @@ pub struct Machine {
     pub(crate) delays_next_until_ns: Option<u64>,
     /// Such completions, by their times.
     pub(crate) delayed: BTreeMap<(u64, EffectId), Event>,
+    pub(crate) workers: workers::Workers,
     /// `None`: its processes are started without `--pair`.
     pub(crate) pair: Option<PairState>,
     process: ProcessStage,
@@ -217,6 +219,7 @@ impl Machine {
             last_error: None,
             delays_next_until_ns: None,
             delayed: BTreeMap::new(),
+            workers: workers::Workers::default(),
             last_words: None,
             needed,
             pair: None,
@@ -279,6 +282,7 @@ impl Machine {
         self.process = ProcessStage::Off;
         self.events.clear();
         self.delayed.clear();
+        self.workers.end();
         self.clients.clear();
         self.directories.iter_mut().for_each(|of| of.disk.kill(choices));
         self.store.iter_mut().for_each(Reach::begin_process);
@@ -582,6 +586,9 @@ impl Machine {
 
     fn handle_events(&mut self) {
         for _ in 0..EVENTS_MAX {
+            if let ProcessStage::Serving { broker, .. } = &mut self.process {
+                self.workers.advance(broker, self.now.monotonic_ns);
+            }
             let is_due = self.next_wake().is_some_and(|wake| wake <= self.now.monotonic_ns);
             let Some(event) = self.events.pop_front().or(is_due.then_some(Event::Wake)) else { return };
             self.handle(event);
@@ -686,6 +693,7 @@ impl Machine {
     fn serve(&mut self, choice: Choice) {
         let mut broker = Broker::new(self.config.clone()).expect("a valid configuration");
         broker.serve_from(&choice);
+        self.workers.attach(&mut broker);
         let locate = |place: CopyId| {
             let file_system = if self.shared_file_system.contains(&place) { u64::MAX } else { place.0.into() };
             Location::new(self.name_of(place), (place != self.store_id()).then_some(file_system))

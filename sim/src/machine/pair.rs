@@ -110,6 +110,7 @@ impl Machine {
         self.store.iter_mut().for_each(Reach::begin_process);
         self.events.clear();
         self.delayed.clear();
+        self.workers.end();
         self.process = process;
         self.events.push_back(Event::Start);
     }

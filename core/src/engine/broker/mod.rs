@@ -28,6 +28,8 @@ mod schedules;
 mod state_log;
 mod waits;
 
+pub use crate::engine::io::compute::{Computation, Computed};
+
 use crate::engine::addresses::Reached;
 use crate::engine::commit_log::CommitLog;
 use crate::engine::config::Config;
@@ -287,6 +289,24 @@ impl Broker {
     /// Unpacks compressed batches with these decoders, which only changes how long that takes.
     pub fn use_decoders(&mut self, decoders: Decoders) {
         self.cx.io.set_decoders(decoders);
+    }
+
+    /// From now on [`Broker::take_computation`] returns work on at least so many bytes. With `None`, as at first, the
+    /// broker does all work itself. That changes only how long others wait.
+    pub fn hand_off_computations(&mut self, input_bytes_min: Option<u32>) {
+        self.cx.io.hand_off_computations(input_bytes_min);
+    }
+
+    /// The next work for another thread. Its result must come back to [`Broker::computed`], in any order.
+    pub fn take_computation(&mut self) -> Option<Computation> {
+        self.cx.io.take_computation()
+    }
+
+    /// Takes the result of a computation. [`Broker::next_wake`] is due then.
+    pub fn computed(&mut self, result: Computed) {
+        if let Some(connection) = self.cx.io.computed(result) {
+            self.sessions.computed(connection);
+        }
     }
 
     /// For backends that were written for a release. None of those has waited for the completion of a `CloseFile`.

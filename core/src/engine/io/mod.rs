@@ -4,6 +4,7 @@
 //! from top to bottom. There is no runtime: when the completion of an effect arrives, the broker polls the task that
 //! waits for it, with a waker that does nothing. A power loss can happen at every `await`, and nowhere else in a task.
 
+pub(crate) mod compute;
 pub(crate) mod opened;
 pub(crate) mod reading;
 mod storage_error;
@@ -138,6 +139,7 @@ struct IoState {
     next_file: u64,
     outbox: Vec<(EffectId, Effect)>,
     reads: ReadsInFlight,
+    computations: compute::Computations,
     /// See [`Io::count_buffer`].
     buffers: Account,
     /// Who waits for what was emitted.
@@ -641,10 +643,12 @@ impl Io {
         id
     }
 
-    /// Changes how many bytes are read at a time, for a budget of this many bytes (`--memory`). 0: there is no budget.
+    /// Changes how many bytes are read and computed at a time, for this budget (`--memory`). 0: there is none.
     pub(crate) fn set_memory(&self, budget: u64) {
         let share = if budget == 0 { READ_BYTES_MAX } else { budget / 8 };
-        self.shared.borrow_mut().reads.bytes_max = share.min(READ_BYTES_MAX);
+        let mut shared = self.shared.borrow_mut();
+        shared.reads.bytes_max = share.min(READ_BYTES_MAX);
+        shared.computations.memory_bytes_max = (budget > 0).then_some(share);
     }
 
     pub(crate) fn count_buffers_in(&self, account: &Account) {

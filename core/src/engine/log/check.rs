@@ -161,7 +161,7 @@ impl SegmentCheck {
     /// Walks over the frames. Stops at a frame with another offset than expected.
     fn walk(&mut self, io: &Io, bytes: &[u8]) -> WalkEnd {
         let SegmentCheck { expected, index, removed, salt, position, .. } = self;
-        walk::frames(io, bytes, *salt, *position, |position, frame, _| {
+        walk::frames(io, bytes, *salt, *position, &walk::Verified::default(), |position, frame, _| {
             if frame.offset != *expected {
                 return false;
             }

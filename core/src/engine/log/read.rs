@@ -12,7 +12,7 @@ mod compressed;
 mod transactional;
 
 use super::unpacked::{BatchLocation, Permit};
-use super::walk::{self, READ_BYTES_MAX, READ_BYTES_MIN, SegmentPosition, SegmentVersion, WalkEnd};
+use super::walk::{self, READ_BYTES_MAX, READ_BYTES_MIN, SegmentPosition, SegmentVersion, Verified, WalkEnd};
 use super::{LogHandle, sidecar};
 use crate::engine::api::{Attributes, Isolation, Item, Messages};
 use crate::engine::effect::{FileId, FileRange, IoError};
@@ -147,7 +147,8 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: ReadRequest, op
             && let Some(file) = file_of(&log, sink.delivered.next)
         {
             let origin = SegmentVersion { base: batch.base, removed: 0, heals: 0 };
-            let chunk = Chunk { origin, file, salt: batch.salt, position: batch.position, bytes: &batch.bytes };
+            let (salt, position, verified) = (batch.salt, batch.position, Verified::default());
+            let chunk = Chunk { origin, file, salt, position, bytes: &batch.bytes, verified };
             let mut walked = sink.take_frames(&io, &chunk, chunk.position);
             if sink.to_unpack.is_some() {
                 walked = Box::pin(sink.unpack_and_continue(&io, &chunk)).await;
@@ -188,7 +189,8 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: ReadRequest, op
                     // the limit.
                     let is_short = (bytes.len() as u64) < asked;
                     let SegmentPosition { origin, file, salt, position, .. } = place;
-                    let chunk = Chunk { origin, file, salt, position, bytes: &bytes };
+                    let verified = Verified::of(&io, &bytes, salt, position).await;
+                    let chunk = Chunk { origin, file, salt, position, bytes: &bytes, verified };
                     let mut walked = sink.take_frames(&io, &chunk, position);
                     if sink.to_unpack.is_some() {
                         walked = Box::pin(sink.unpack_and_continue(&io, &chunk)).await;
@@ -507,6 +509,7 @@ struct Chunk<'a> {
     /// Where they are in the file.
     position: u64,
     bytes: &'a Bytes,
+    verified: Verified,
 }
 
 impl Chunk<'_> {
@@ -546,9 +549,10 @@ impl FrameSink<'_> {
     /// Takes those of the frames in `chunk` that are wanted, from the position `begin` of the file on.
     fn take_frames(&mut self, io: &Io, chunk: &Chunk<'_>, begin: u64) -> WalkEnd {
         let mut run = FrameRun::default();
-        let walked = walk::frames(io, chunk.rest(begin), chunk.salt, begin, |position, frame, totals| {
-            self.take(chunk, position, &frame, totals, &mut run)
-        });
+        let walked =
+            walk::frames(io, chunk.rest(begin), chunk.salt, begin, &chunk.verified, |position, frame, totals| {
+                self.take(chunk, position, &frame, totals, &mut run)
+            });
         self.end_run(chunk.bytes, &mut run);
         walked
     }

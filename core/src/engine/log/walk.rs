@@ -6,6 +6,8 @@ use crate::engine::effect::FileId;
 use crate::engine::format::frame::{self, Decoded, Frame, Salt};
 use crate::engine::format::message::Totals;
 use crate::engine::io::{Io, IoResult};
+use alloc::boxed::Box;
+use alloc::vec::Vec;
 use bytes::Bytes;
 
 pub(super) const READ_BYTES_MIN: u64 = 4 << 10;
@@ -66,6 +68,54 @@ pub(super) enum WalkEnd {
     Damaged(u64),
 }
 
+/// The frames at the beginning of a read that another thread has found valid. The default is none.
+#[derive(Default)]
+pub(super) struct Verified {
+    /// Their end in the file.
+    end: u64,
+    /// Those of the plain batches, by their positions.
+    totals: Vec<(u64, Totals)>,
+}
+
+impl Verified {
+    /// Has another thread verify the frames of a large read, if one can. `begin` is its position in the file.
+    pub(super) async fn of(io: &Io, bytes: &Bytes, salt: Salt, begin: u64) -> Verified {
+        // The totals of a batch take less than its frame.
+        let memory_bytes = 2 * bytes.len();
+        if !io.compute_room().admits(bytes.len(), memory_bytes) {
+            return Verified::default();
+        }
+        let bytes = bytes.clone();
+        Box::pin(io.compute(memory_bytes, move || Verified::check(&bytes, salt, begin))).await
+    }
+
+    fn check(bytes: &[u8], salt: Salt, begin: u64) -> Verified {
+        let mut verified = Verified { end: begin, totals: Vec::new() };
+        while let (Decoded::Frame(frame), totals) = decode(&bytes[(verified.end - begin) as usize..], salt) {
+            verified.totals.extend(totals.map(|totals| (verified.end, totals)));
+            verified.end += frame.size() as u64;
+        }
+        verified
+    }
+
+    fn frame_at<'a>(&self, position: u64, bytes: &'a [u8]) -> (Decoded<'a>, Option<Totals>) {
+        let found = self.totals.binary_search_by_key(&position, |(position, _)| *position);
+        let frame = frame::decoded_before(bytes).expect("it was verified");
+        (Decoded::Frame(frame), found.ok().map(|index| self.totals[index].1))
+    }
+}
+
+/// Also returns the totals of a plain batch.
+#[inline(always)]
+fn decode(bytes: &[u8], salt: Salt) -> (Decoded<'_>, Option<Totals>) {
+    let mut totals = None;
+    let is_batch = |batch: &[u8]| {
+        totals = Totals::of_batch(batch);
+        totals.is_some()
+    };
+    (frame::decode_with(bytes, salt, is_batch), totals)
+}
+
 /// Walks over the frames in `bytes`. `begin` is the position of `bytes` in the file. `visit` gets the totals of a
 /// plain batch too, and returns whether to continue.
 pub(super) fn frames(
@@ -73,18 +123,17 @@ pub(super) fn frames(
     bytes: &[u8],
     salt: Salt,
     begin: u64,
+    verified: &Verified,
     mut visit: impl FnMut(u64, Frame<'_>, Option<Totals>) -> bool,
 ) -> WalkEnd {
     let (mut at, mut work) = (0, 0);
     let walked = loop {
         let position = begin + at as u64;
         work += meter::FRAME;
-        let mut totals = None;
-        let is_batch = |batch: &[u8]| {
-            totals = Totals::of_batch(batch);
-            totals.is_some()
-        };
-        match frame::decode_with(&bytes[at..], salt, is_batch) {
+        let rest = &bytes[at..];
+        let (decoded, totals) =
+            if position < verified.end { verified.frame_at(position, rest) } else { decode(rest, salt) };
+        match decoded {
             Decoded::Frame(frame) => {
                 if !visit(position, frame, totals) {
                     break WalkEnd::Stopped;
@@ -95,6 +144,7 @@ pub(super) fn frames(
             Decoded::Invalid(_) => break WalkEnd::Damaged(position),
         }
     };
+    // Verified bytes count too, because the caller goes on to encode or search them.
     io.spend(work + meter::bytes(at));
     walked
 }
@@ -128,7 +178,8 @@ pub(super) async fn from(
         let asked = length.min(end - place.position) as u32;
         let bytes = read(io, log, place, asked.into()).await.map_err(|_| place.position)?;
         let is_short = (bytes.len() as u32) < asked;
-        let walked = frames(io, &bytes, place.salt, place.position, |position, frame, _| {
+        let verified = Verified::of(io, &bytes, place.salt, place.position).await;
+        let walked = frames(io, &bytes, place.salt, place.position, &verified, |position, frame, _| {
             next = frame.offset + frame.count;
             visit(position, frame)
         });

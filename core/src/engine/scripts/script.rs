@@ -8,6 +8,7 @@ use crate::engine::api::change::{self, UnreplicatedReply};
 use crate::engine::api::{Command, PartitionLabel, Reply, Request};
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::event::Now;
+use crate::engine::io::compute::{self, ComputeRoom, Prepared};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;
@@ -43,6 +44,8 @@ pub(crate) enum ScriptStep {
     Pause(u64),
     /// As `Pause`, and it may have to wait for memory.
     Need(MemoryNeed, u64),
+    /// It goes on when another thread has done this.
+    Compute(Box<Prepared>),
     /// It waits for a reply.
     Wait,
     Done(ScriptResult),
@@ -79,6 +82,7 @@ struct Exchange {
     step: Cell<Option<ScriptStep>>,
     replies: RefCell<VecDeque<(u32, Result<Reply, RequestError>)>>,
     now: Cell<Now>,
+    compute_room: Cell<ComputeRoom>,
     label: Cell<Option<PartitionLabel>>,
     bytes: Cell<u64>,
     delays_stop: Cell<bool>,
@@ -154,6 +158,22 @@ impl Client {
     /// As [`Client::pause`], and waits for its turn if many requests need memory.
     pub(crate) async fn need(&self, need: MemoryNeed, work: u64) {
         self.step(ScriptStep::Need(need, work)).await;
+    }
+
+    /// What [`Client::compute`] can take before the next `await`.
+    pub(crate) fn compute_room(&self) -> ComputeRoom {
+        self.0.compute_room.get()
+    }
+
+    /// Has another thread run a function.
+    pub(crate) async fn compute<T: Send + Sync + 'static>(
+        &self,
+        memory_bytes: usize,
+        function: impl FnOnce() -> T + Send + Sync + 'static,
+    ) -> T {
+        let (prepared, promised) = compute::prepare(memory_bytes, function);
+        self.step(ScriptStep::Compute(Box::new(prepared))).await;
+        promised.take()
     }
 
     async fn step(&self, step: ScriptStep) {
@@ -269,8 +289,9 @@ impl Script {
     }
 
     /// Begins, or goes on.
-    pub(crate) fn advance(&mut self, now: Now) -> ScriptStep {
+    pub(crate) fn advance(&mut self, now: Now, compute_room: ComputeRoom) -> ScriptStep {
         self.client.0.now.set(now);
+        self.client.0.compute_room.set(compute_room);
         match self.future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(reply) => ScriptStep::Done(ScriptResult {
                 reply,

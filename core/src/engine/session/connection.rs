@@ -336,7 +336,7 @@ impl Session {
     pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<Result<(OperationId, Request), u64>> {
         loop {
             let is_first = |number| self.replies.are_due_before(number);
-            match self.scripts.advance(cx.io.now(), self.caller.blocks_scripts(), is_first)? {
+            match self.scripts.advance(&cx.io, self.caller.blocks_scripts(), is_first)? {
                 (number, ScriptStep::Run(index, next)) => {
                     self.drop_reply_if_signed_out(number);
                     let request = scripts::operation(number, index);
@@ -347,6 +347,7 @@ impl Session {
                     self.scripts.note_need(&cx.memory, self.caller.connection(), need);
                     return Some(Err(work));
                 }
+                (_, ScriptStep::Compute(prepared)) => cx.io.compute_for_script(self.caller.connection(), *prepared),
                 (_, ScriptStep::Wait) => {}
                 (number, ScriptStep::Done(reply)) => {
                     self.last_request = cx.now();
@@ -354,6 +355,10 @@ impl Session {
                 }
             }
         }
+    }
+
+    pub(super) fn computed(&mut self) {
+        self.scripts.computed();
     }
 
     /// Changes the limits for its next requests.

@@ -307,6 +307,14 @@ impl Sessions {
         }
     }
 
+    /// The computation of one of its scripts has ended.
+    pub(crate) fn computed(&mut self, connection: ConnectionId) {
+        if let Some(session) = self.by_id.get_mut(&connection) {
+            session.computed();
+            self.turns.add(session);
+        }
+    }
+
     /// From now on requests are answered, if only with an error. Every session gets a turn.
     pub(crate) fn serve_all(&mut self) {
         self.takes_requests = true;

@@ -6,7 +6,7 @@ use crate::engine::api::{AppendResult, Reply};
 use crate::engine::budget::memory::Memory;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{ErrorKind, RequestError};
-use crate::engine::event::Now;
+use crate::engine::io::Io;
 use crate::engine::operation::Output;
 use crate::engine::ordered::OrderedMap;
 use crate::engine::scripts::{MemoryNeed, Script, ScriptOrder, ScriptStep};
@@ -43,6 +43,8 @@ pub(super) struct Scripts {
     /// request: otherwise one request could make thousands of operations wait, and each cause that happens would run
     /// them all again (P13).
     beginning: Option<u64>,
+    /// The one that waits for another thread. No later request begins meanwhile, so batches keep their order.
+    computing: Option<u64>,
     /// How many operations have no result yet.
     operations: usize,
     /// What all of them keep.
@@ -116,8 +118,14 @@ impl Scripts {
         let is_alone = |last: &RunningScript| last.script.order() == ScriptOrder::Alone;
         !self.is_empty()
             && (self.beginning.is_some()
+                || self.computing.is_some()
                 || self.waits_for_memory()
                 || self.running.values().next_back().is_some_and(is_alone))
+    }
+
+    /// Call this when the computation of a [`ScriptStep::Compute`] has ended.
+    pub(super) fn computed(&mut self) {
+        self.ready.extend(self.computing.take());
     }
 
     fn waits_for_memory(&self) -> bool {
@@ -166,7 +174,7 @@ impl Scripts {
     /// `is_blocked`: an operation of the session waits.
     pub(super) fn advance(
         &mut self,
-        now: Now,
+        io: &Io,
         is_blocked: bool,
         is_first: impl FnOnce(u64) -> bool,
     ) -> Option<(u64, ScriptStep)> {
@@ -181,9 +189,11 @@ impl Scripts {
         };
         let RunningScript { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");
         self.bytes -= script.bytes();
-        let step = script.advance(now);
+        // A session has one computation at a time.
+        let room = if self.computing.is_none() { io.compute_room() } else { Default::default() };
+        let step = script.advance(io.now(), room);
         self.needs = script.needs();
-        *is_ready = matches!(step, ScriptStep::Run(1.., _) | ScriptStep::Pause(_) | ScriptStep::Need(..));
+        *is_ready = !matches!(step, ScriptStep::Run(0, _) | ScriptStep::Wait | ScriptStep::Done(_));
         self.operations += usize::from(matches!(step, ScriptStep::Run(..)));
         if let ScriptStep::Done(_) = step {
             self.running.remove(&number);
@@ -196,6 +206,7 @@ impl Scripts {
         match step {
             ScriptStep::Run(1.., _) => assert!(self.beginning.replace(number).is_none(), "the next request has waited"),
             ScriptStep::Pause(_) | ScriptStep::Need(..) => self.ready.push_back(number),
+            ScriptStep::Compute(_) => self.computing = Some(number),
             _ => {}
         }
         Some((number, step))

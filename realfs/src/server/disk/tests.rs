@@ -510,18 +510,25 @@ fn a_burst_of_work_on_names_completes_whatever_its_size() {
 }
 
 #[test]
-fn a_deferred_read_waits_for_its_turn_and_keeps_its_file_open() {
+fn a_large_read_keeps_its_file_open_until_it_is_back_with_or_without_its_bytes() {
+    for is_cached in [true, false] {
+        read_in_another_thread(is_cached);
+    }
+}
+
+fn read_in_another_thread(is_cached: bool) {
     let mut bench = Bench::new(100);
     let file = bench.create(1, "a");
     let content = vec![7; LARGE_READ_BYTES as usize];
     bench.done(write(file, 0, &content));
-    bench.disk.defer_large_reads(true);
+    bench.disk.hand_off_large_reads(true);
     let large = bench.emit(read(file, 0, LARGE_READ_BYTES));
     assert_eq!(bench.done(read(file, 0, 1)), Outcome::Read(vec![7].into()));
     bench.done(Effect::Remove { path: "a".into() });
     let close = bench.emit(Effect::CloseFile { file });
-    assert!(!bench.completed.contains_key(&large) && !bench.disk.has_completions() && !bench.disk.fall_asleep());
-    assert!(bench.disk.begin_large_read() && !bench.disk.begin_large_read());
+    let taken = bench.disk.take_large_read().unwrap();
+    assert!(!bench.completed.contains_key(&large) && !bench.disk.has_completions());
+    bench.disk.end_large_read(if is_cached { taken.try_cached() } else { taken });
     bench.wait(close).unwrap();
     assert_eq!(bench.completed[&large], Ok(Outcome::Read(content.into())));
     assert_eq!(bench.disk.descriptors.open, 0);

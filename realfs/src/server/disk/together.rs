@@ -114,7 +114,7 @@ impl Disk {
     pub(super) fn is_urgent(&self, id: FileId) -> bool {
         let Some(file) = self.files.get(&id).filter(|_| !self.together.is_starting) else { return false };
         let topic = file.path.split('/').nth(1).unwrap_or_default();
-        let has_messages = self.is_segment(id) && file.changes > 0;
+        let has_messages = self.has_suffix(id, layout::LOG_SUFFIX) && file.changes > 0;
         topic == layout::COMMIT_LOG || (has_messages && !self.is_congested())
     }
 

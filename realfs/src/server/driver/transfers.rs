@@ -5,7 +5,7 @@ use crate::server::backend::Backend;
 use crate::server::clock::monotonic_ns;
 use crate::server::handshake::{CertificateNames, HandshakeError};
 use crate::server::net::{self, Flushed, Received};
-use crate::server::senders::Transfer;
+use crate::server::workers::Transfer;
 use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_core::engine::event::Event;
 
@@ -17,7 +17,7 @@ const LARGE_REPLY_BYTES: u64 = 128 << 10;
 const CLOSES_IN_A_ROW: usize = 4;
 /// Receiving has less time. Otherwise all requests of pipelining clients end up in one force, and the loop has nothing
 /// to do meanwhile.
-const RECEIVE_NS: u64 = STEP_NS / 2;
+pub(super) const RECEIVE_NS: u64 = STEP_NS / 2;
 /// The loop receives from or sends to so many clients in a row before it tells the broker. So the kernel's code and the
 /// broker's don't evict each other from the caches for every message, and a client with many connections is woken up
 /// once.
@@ -31,12 +31,6 @@ const RETRY_NS: u64 = 1_000_000_000;
 const LINGER_NS: u64 = 1_000_000_000;
 
 impl Driver<'_> {
-    /// Whether other threads are to do the work that would delay small requests. For a lone client they would only add
-    /// their hand-overs. A standby keeps its sockets, because it passes them on when it takes over.
-    pub(super) fn hands_off_bulk_work(&self) -> bool {
-        self.backend.waiting.has_several_clients() && !self.is_standby()
-    }
-
     /// Notes a transfer of so many bytes. A large one is told at once: the limits of a round have to see the time that
     /// it takes.
     fn tell_soon(&mut self, event: Event, bytes: usize) {
@@ -46,7 +40,7 @@ impl Driver<'_> {
         }
     }
 
-    fn tell_untold(&mut self) {
+    pub(super) fn tell_untold(&mut self) {
         let mut untold = std::mem::take(&mut self.untold);
         untold.drain(..).for_each(|event| self.tell(event));
         self.untold = untold;
@@ -72,7 +66,7 @@ impl Driver<'_> {
             let received = if connection.is_handshaking() && lends_handshakes {
                 match connection.lend_for_handshake() {
                     Ok(job) => {
-                        self.senders.run(id, job);
+                        self.workers.transfer(id, job);
                         continue;
                     }
                     Err(received) => received,
@@ -185,7 +179,7 @@ impl Driver<'_> {
                 && connection.out.bytes() >= LARGE_REPLY_BYTES
                 && let Some(job) = connection.lend_for_sending()
             {
-                self.senders.run(id, job);
+                self.workers.transfer(id, job);
                 continue;
             }
             let (sent, flushed) = connection.flush(id.0, disk);
@@ -215,31 +209,24 @@ impl Driver<'_> {
         }
     }
 
-    /// Takes back the sockets with which the threads have finished.
-    pub(super) fn take_back_sockets(&mut self) {
-        let end_ns = self.told_ns + RECEIVE_NS;
-        while self.told_ns < end_ns
-            && let Some((id, transfer)) = self.senders.next()
-        {
-            let Backend { connections, disk, .. } = &mut self.backend;
-            let Some(connection) = connections.get_mut(&id) else { continue };
-            connection.is_lent = false;
-            match transfer {
-                _ if connection.cut => self.backend.flush_later(id),
-                Transfer::Sent { bytes, end, rest } => {
-                    connection.out.prepend(rest);
-                    let (flushed, is_closing) = (connection.note_sent(end, id.0, disk), connection.close);
-                    self.after_sending(id, bytes, flushed, is_closing);
-                    self.backend.receive_later(id);
-                }
-                Transfer::Handshake(read) => {
-                    let received = connection.note_read(read);
-                    self.pass_on(id, received);
-                    self.backend.flush_later(id);
-                }
+    pub(super) fn take_back_socket(&mut self, id: ConnectionId, transfer: Transfer) {
+        let Backend { connections, disk, .. } = &mut self.backend;
+        let Some(connection) = connections.get_mut(&id) else { return };
+        connection.is_lent = false;
+        match transfer {
+            _ if connection.cut => self.backend.flush_later(id),
+            Transfer::Sent { bytes, end, rest } => {
+                connection.out.prepend(rest);
+                let (flushed, is_closing) = (connection.note_sent(end, id.0, disk), connection.close);
+                self.after_sending(id, bytes, flushed, is_closing);
+                self.backend.receive_later(id);
+            }
+            Transfer::Handshake(read) => {
+                let received = connection.note_read(read);
+                self.pass_on(id, received);
+                self.backend.flush_later(id);
             }
         }
-        self.tell_untold();
     }
 
     /// Closes a connection. With `linger` the client can still receive what was sent to it.

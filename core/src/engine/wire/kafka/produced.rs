@@ -11,7 +11,7 @@ use super::records::{put_sized, zigzag};
 use crate::engine::api::ProduceRules;
 use crate::engine::budget::meter;
 use crate::engine::error::{KafkaError, RequestError};
-use crate::engine::format::compression::{Compression, DecompressError, STEP_BYTES, Source};
+use crate::engine::format::compression::{Compression, DecompressError, STEP_BYTES, Source, at_once};
 use crate::engine::format::frame::BATCH_BYTES_CEILING;
 use crate::engine::format::job::Due;
 use crate::engine::format::kafka_record::Record;
@@ -27,10 +27,12 @@ use crate::engine::settings::PAYLOAD_BYTES_CEILING;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
-use bytes::Buf;
+use bytes::{Buf, Bytes};
 use core::ops::RangeInclusive;
 
 const PRODUCER_FROM: usize = 43;
+/// About how many times longer it takes to check a batch of the same size if it is compressed.
+const UNPACKING_FACTOR: usize = 8;
 
 /// A batch whose checksum is right.
 pub(super) struct ProducedBatch<'a> {
@@ -38,9 +40,8 @@ pub(super) struct ProducedBatch<'a> {
     head: BatchHead,
     count: u32,
     checksum: u32,
-    /// The part of the producer's head that the checksum covers.
-    checked_fields: &'a [u8],
-    records: &'a [u8],
+    /// All that the producer has sent.
+    bytes: &'a Bytes,
     rules: &'a ProduceRules,
     /// See [`batch_bytes_max`].
     bytes_max: usize,
@@ -72,7 +73,7 @@ pub(super) fn id_in(batch: &[u8]) -> Option<(u64, u32)> {
 impl<'a> ProducedBatch<'a> {
     /// Reads the head of the one batch that a request has for a partition.
     pub(super) fn parse(
-        bytes: &'a [u8],
+        bytes: &'a Bytes,
         rules: &'a ProduceRules,
         message_bytes_max: u32,
     ) -> Outcome<ProducedBatch<'a>> {
@@ -83,7 +84,7 @@ impl<'a> ProducedBatch<'a> {
         if bytes.len() > HEAD_BYTES + bytes_max {
             return Err(too_large(bytes_max));
         }
-        let (mut head, records) = bytes.split_at_checked(HEAD_BYTES).ok_or_else(|| invalid("a batch is missing"))?;
+        let mut head = bytes.get(..HEAD_BYTES).ok_or_else(|| invalid("a batch is missing"))?;
         let (_base, length, _epoch, _magic, checksum) =
             (head.get_i64(), head.get_u32(), head.get_i32(), head.get_u8(), head.get_u32());
         if (length as usize) < bytes.len() - LENGTH_FROM {
@@ -92,7 +93,6 @@ impl<'a> ProducedBatch<'a> {
         if length as usize != bytes.len() - LENGTH_FROM || checksum != crc32c::crc32c(&bytes[CHECKED_FROM..]) {
             return Err(Failure::new(CORRUPT_MESSAGE, "the checksum of a batch is wrong; nothing of it was stored"));
         }
-        let checked_fields = head;
         let (attributes, last, base_ms, _max_ms) = (head.get_u16(), head.get_i32(), head.get_i64(), head.get_i64());
         let (producer, epoch, sequence, count) = (head.get_i64(), head.get_i16(), head.get_i32(), head.get_i32());
         if attributes & CONTROL != 0 {
@@ -116,7 +116,7 @@ impl<'a> ProducedBatch<'a> {
             }
             head.flags |= flag::TRANSACTIONAL;
         }
-        Ok(ProducedBatch { head, count: count as u32, checksum, checked_fields, records, rules, bytes_max })
+        Ok(ProducedBatch { head, count: count as u32, checksum, bytes, rules, bytes_max })
     }
 
     pub(super) fn is_transactional(&self) -> bool {
@@ -125,19 +125,45 @@ impl<'a> ProducedBatch<'a> {
 
     /// Checks the records. `held_bytes`: the memory that the script has beside them.
     pub(super) async fn check(&self, client: &Client, held_bytes: usize, may_keep: bool) -> Outcome<CheckedBatch> {
+        let room = client.compute_room();
+        let work_bytes =
+            self.bytes.len() * if self.head.compression == Compression::None { 1 } else { UNPACKING_FACTOR };
+        // A thread can't ask for more memory. So a batch that unpacks to more than is usual fails there.
+        let bytes_max = self.bytes_max.min((16 * room.input_bytes_min as usize).max(2 * self.bytes.len()));
+        if room.admits(work_bytes, 2 * bytes_max)
+            && let Some(checked) = Box::pin(self.check_in_thread(client, bytes_max, may_keep)).await
+        {
+            return Ok(checked);
+        }
+        self.check_with(Runner::Script(client), held_bytes, may_keep).await
+    }
+
+    /// `None`: the check has failed. The script repeats it with the real limit, and so finds the error.
+    async fn check_in_thread(&self, client: &Client, bytes_max: usize, may_keep: bool) -> Option<CheckedBatch> {
+        let ProducedBatch { head, count, checksum, .. } = *self;
+        let (bytes, rules, wall_ms) = (self.bytes.clone(), *self.rules, client.wall_ms());
+        let check = move || {
+            let batch = ProducedBatch { head, count, checksum, bytes: &bytes, rules: &rules, bytes_max };
+            at_once(batch.check_with(Runner::Thread { wall_ms }, 0, may_keep)).ok()
+        };
+        client.compute(2 * bytes_max, check).await
+    }
+
+    async fn check_with(&self, runner: Runner<'_>, held_bytes: usize, may_keep: bool) -> Outcome<CheckedBatch> {
+        let records = &self.bytes[HEAD_BYTES..];
         if self.head.compression == Compression::None {
             if self.is_transactional() {
-                return Box::pin(self.keep_uncompressed(client, held_bytes, self.records)).await;
+                return Box::pin(self.keep_uncompressed(runner, held_bytes, records)).await;
             }
-            return self.convert(client, held_bytes, self.records).await;
+            return self.convert(runner, held_bytes, records).await;
         }
-        client.need(MemoryNeed::NewBatch, 0).await;
+        runner.need(MemoryNeed::NewBatch, 0).await;
         let pause = async |work, memory| {
-            client.set_memory_usage(held_bytes + memory);
-            client.need(MemoryNeed::Unpacking, work).await;
+            runner.set_memory_usage(held_bytes + memory);
+            runner.need(MemoryNeed::Unpacking, work).await;
         };
         let source = Source::Producer { bytes_max: self.bytes_max };
-        let steps = self.rules.decoders.decompress_in_steps(self.head.compression, self.records, source, &pause);
+        let steps = self.rules.decoders.decompress_in_steps(self.head.compression, records, source, &pause);
         let unpacked = Box::pin(steps).await.map_err(|error| match error {
             DecompressError::TooLarge => too_large(self.bytes_max),
             DecompressError::Malformed => {
@@ -147,23 +173,23 @@ impl<'a> ProducedBatch<'a> {
         let held_bytes = held_bytes + unpacked.bytes.capacity();
         if may_keep && unpacked.is_portable {
             let Scan { mut head, due, refusal_if_new, is_portable, .. } =
-                self.scan(client, held_bytes, &unpacked.bytes, None).await?;
+                self.scan(runner, held_bytes, &unpacked.bytes, None).await?;
             if is_portable {
                 drop(unpacked);
-                self.seal(&mut head, self.records);
-                return Ok(CheckedBatch { batch: Batch::of_records(&head, self.records, due), refusal_if_new });
+                self.seal(&mut head, records);
+                return Ok(CheckedBatch { batch: Batch::of_records(&head, records, due), refusal_if_new });
             }
         }
         if self.is_transactional() {
-            return Box::pin(self.keep_uncompressed(client, held_bytes, &unpacked.bytes)).await;
+            return Box::pin(self.keep_uncompressed(runner, held_bytes, &unpacked.bytes)).await;
         }
-        self.convert(client, held_bytes, &unpacked.bytes).await
+        self.convert(runner, held_bytes, &unpacked.bytes).await
     }
 
     /// `records`: the producer's own, in the codec of `head`.
     fn seal(&self, head: &mut BatchHead, records: &[u8]) {
         // Some producers leave out the greatest time, for example. Then their checksum is of no use.
-        if !head.has(flag::APPEND_TIME) && head.checked_wire_fields(0) == self.checked_fields {
+        if !head.has(flag::APPEND_TIME) && head.checked_wire_fields(0) == self.bytes[CHECKED_FROM..HEAD_BYTES] {
             head.wire_checksum = self.checksum;
         } else {
             head.seal(records);
@@ -171,29 +197,29 @@ impl<'a> ProducedBatch<'a> {
     }
 
     /// Checks the records, and makes a record batch without compression of them.
-    async fn keep_uncompressed(&self, client: &Client, held_bytes: usize, records: &[u8]) -> Outcome<CheckedBatch> {
+    async fn keep_uncompressed(&self, runner: Runner<'_>, held_bytes: usize, records: &[u8]) -> Outcome<CheckedBatch> {
         let Scan { mut head, due, refusal_if_new, is_portable, .. } =
-            self.scan(client, held_bytes, records, None).await?;
+            self.scan(runner, held_bytes, records, None).await?;
         let batch = if is_portable {
             head.compression = Compression::None;
             self.seal(&mut head, records);
             Batch::of_records(&head, records, due)
         } else {
-            let (head, rewritten) = self.rewrite(client, held_bytes, records).await?;
+            let (head, rewritten) = self.rewrite(runner, held_bytes, records).await?;
             Batch::of_records(&head, &rewritten, due)
         };
         Ok(CheckedBatch { batch, refusal_if_new })
     }
 
     /// Encodes valid records again, so that every consumer reads from them what the broker does.
-    async fn rewrite(&self, client: &Client, held_bytes: usize, mut rest: &[u8]) -> Outcome<(BatchHead, Vec<u8>)> {
+    async fn rewrite(&self, runner: Runner<'_>, held_bytes: usize, mut rest: &[u8]) -> Outcome<(BatchHead, Vec<u8>)> {
         let mut head = self.head;
         head.compression = Compression::None;
         let (mut out, mut fields, mut paused_at) = (Vec::with_capacity(rest.len()), Vec::new(), 0);
         while let Some(mut record) = Record::take(&mut rest) {
             record.offset_delta = head.count.into();
             if head.sent_ms(&record).is_none() && !head.has(flag::APPEND_TIME) {
-                record.delta_ms = (client.wall_ms() as i64).wrapping_sub(head.base_ms);
+                record.delta_ms = (runner.wall_ms() as i64).wrapping_sub(head.base_ms);
             }
             head.add(&record);
             fields.clear();
@@ -203,8 +229,8 @@ impl<'a> ProducedBatch<'a> {
                 return Err(too_large(self.bytes_max));
             }
             if out.len() - paused_at >= STEP_BYTES {
-                client.set_memory_usage(held_bytes + out.capacity() + fields.capacity());
-                client.pause(meter::bytes(out.len() - paused_at)).await;
+                runner.set_memory_usage(held_bytes + out.capacity() + fields.capacity());
+                runner.pause(meter::bytes(out.len() - paused_at)).await;
                 paused_at = out.len();
             }
         }
@@ -214,18 +240,18 @@ impl<'a> ProducedBatch<'a> {
     }
 
     /// Checks the records, and makes plain messages of them.
-    async fn convert(&self, client: &Client, held_bytes: usize, records: &[u8]) -> Outcome<CheckedBatch> {
+    async fn convert(&self, runner: Runner<'_>, held_bytes: usize, records: &[u8]) -> Outcome<CheckedBatch> {
         // Without headers a message takes at most 15 bytes more than its record, and the producer takes 12.
         let count = (self.count as usize).min(records.len() / RECORD_BYTES_MIN);
         let mut messages = Vec::with_capacity((records.len() + 16 * (count + 1)).min(self.bytes_max));
-        let Scan { due, refusal_if_new, .. } = self.scan(client, held_bytes, records, Some(&mut messages)).await?;
+        let Scan { due, refusal_if_new, .. } = self.scan(runner, held_bytes, records, Some(&mut messages)).await?;
         Ok(CheckedBatch { batch: Batch::of_messages(self.count, messages, due), refusal_if_new })
     }
 
     /// Checks all records, with pauses (P13), and appends them to `messages` if that is given.
     async fn scan<'r>(
         &self,
-        client: &Client,
+        runner: Runner<'_>,
         held_bytes: usize,
         records: &'r [u8],
         mut messages: Option<&mut Vec<u8>>,
@@ -235,11 +261,11 @@ impl<'a> ProducedBatch<'a> {
         scan.head.unpacked_bytes = records.len() as u32;
         while scan.head.count < self.count {
             let before = scan.head.plain_bytes;
-            self.scan_step(&mut scan, client.wall_ms() as i64, messages.as_deref_mut())?;
+            self.scan_step(&mut scan, runner.wall_ms() as i64, messages.as_deref_mut())?;
             let bytes = (scan.head.plain_bytes - before) as usize;
             if bytes >= STEP_BYTES {
-                client.set_memory_usage(held_bytes + messages.as_deref().map_or(0, Vec::capacity));
-                client.pause(meter::bytes(bytes)).await;
+                runner.set_memory_usage(held_bytes + messages.as_deref().map_or(0, Vec::capacity));
+                runner.pause(meter::bytes(bytes)).await;
             }
         }
         // However well it compresses: no topic could take it as a plain message, so it could not be imported again.
@@ -287,6 +313,40 @@ impl<'a> ProducedBatch<'a> {
             }
         }
         Ok(())
+    }
+}
+
+/// Where a batch is checked. A script counts its memory and pauses, and another thread need not.
+#[derive(Clone, Copy)]
+enum Runner<'a> {
+    Script(&'a Client),
+    Thread { wall_ms: u64 },
+}
+
+impl Runner<'_> {
+    fn wall_ms(self) -> u64 {
+        match self {
+            Runner::Script(client) => client.wall_ms(),
+            Runner::Thread { wall_ms } => wall_ms,
+        }
+    }
+
+    fn set_memory_usage(self, bytes: usize) {
+        if let Runner::Script(client) = self {
+            client.set_memory_usage(bytes);
+        }
+    }
+
+    async fn pause(self, work: u64) {
+        if let Runner::Script(client) = self {
+            client.pause(work).await;
+        }
+    }
+
+    async fn need(self, need: MemoryNeed, work: u64) {
+        if let Runner::Script(client) = self {
+            client.need(need, work).await;
+        }
     }
 }
 

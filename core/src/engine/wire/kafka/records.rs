@@ -64,14 +64,37 @@ pub(super) struct EncodedSize {
     pub(super) reaches_end: bool,
 }
 
+/// What [`encode`] needs of a [`Slice`]. Another thread can have it.
+#[derive(Default)]
+pub(super) struct ReadRecords {
+    messages: Messages,
+    next: u64,
+    limit: u64,
+    leader_epoch: u32,
+    uses_append_time: bool,
+}
+
+impl ReadRecords {
+    pub(super) fn take_from(slice: &mut Slice) -> ReadRecords {
+        let Slice { next, limit, leader_epoch, uses_append_time, .. } = *slice;
+        ReadRecords { messages: core::mem::take(&mut slice.messages), next, limit, leader_epoch, uses_append_time }
+    }
+}
+
 /// Appends batches with the first of these messages, as many as fit. The slice was read `from` this offset. If it has
 /// only removed or aborted records, one batch leads the client across them. `version`: that of the Fetch.
 ///
 /// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
-pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: ResponseLimit, version: i16) -> EncodedSize {
+pub(super) fn encode(
+    out: &mut Vec<u8>,
+    slice: &ReadRecords,
+    from: u64,
+    room: ResponseLimit,
+    version: i16,
+) -> EncodedSize {
     /// Clients check a whole batch before they deliver its first record.
     const BATCH_BYTES: usize = 256 << 10;
-    let &Slice { ref messages, leader_epoch, uses_append_time, .. } = slice;
+    let &ReadRecords { ref messages, leader_epoch, uses_append_time, .. } = slice;
     let mut open: Option<OpenBatch> = None;
     let (begin, mut is_cut, mut count) = (out.len(), false, 0);
     // The slice has only the first batch then.
@@ -137,7 +160,7 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: Response
 /// Batches with all these jobs. They are reserved, so none may be left out.
 pub(super) fn encode_acquired(messages: Messages, source: &AcquiredJobs) -> Vec<u8> {
     let &AcquiredJobs { leader_epoch, uses_append_time, .. } = source;
-    let slice = Slice { messages, leader_epoch, uses_append_time, ..Slice::default() };
+    let slice = ReadRecords { messages, leader_epoch, uses_append_time, ..ReadRecords::default() };
     let mut out = Vec::new();
     encode(&mut out, &slice, 0, ResponseLimit { bytes: usize::MAX, is_first: true }, i16::MAX);
     out.shrink_to_fit();
@@ -152,7 +175,7 @@ pub(super) fn encode_acquired(messages: Messages, source: &AcquiredJobs) -> Vec<
 /// kafka-go would show that marker as a message, which a topic without transactions must not cause. So across a gap it
 /// gets a batch whose marker is before its offset: it skips that, and continues at the end of the batch.
 #[cold]
-fn put_skip(out: &mut Vec<u8>, slice: &Slice, from: u64, version: i16) {
+fn put_skip(out: &mut Vec<u8>, slice: &ReadRecords, from: u64, version: i16) {
     const KAFKA_GO_VERSION_MAX: i16 = 10;
     let in_gaps: u64 = slice.messages.gaps().map(|gap| gap.end - gap.start).sum();
     let is_gap = in_gaps >= slice.next - from;

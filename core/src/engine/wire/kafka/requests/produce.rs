@@ -15,6 +15,7 @@ use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::produced::{CheckedBatch, ProducedBatch, id_in};
 use crate::engine::wire::kafka::transactions::authorized_id;
 use alloc::sync::Arc;
+use bytes::Bytes;
 
 pub(super) const API: Api =
     Api { key: 0, versions: 0..=9, flexible_from: Some(9), handle: |exchange| Box::pin(handle(exchange)) };
@@ -211,7 +212,7 @@ async fn prepare(
     part: &mut PartitionBatch,
     target: &Outcome<TargetTopic<'_>>,
     place: Outcome<TopicPartition>,
-    bytes: &[u8],
+    bytes: &Bytes,
     deadline_ms: u64,
 ) -> Outcome<command::Append> {
     if let (Ok(place), Some(id)) = (&place, id_in(bytes)) {

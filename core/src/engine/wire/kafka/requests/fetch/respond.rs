@@ -8,10 +8,10 @@ use super::wait::{Shortfall, Tail};
 use crate::engine::api::{DeliveryCounter, Slice};
 use crate::engine::budget::meter;
 use crate::engine::ordered::OrderedMap;
-use crate::engine::wire::kafka::encode::InPlace;
-use crate::engine::wire::kafka::fetch_set::{FetchEntry, FetchSet, Slot};
+use crate::engine::wire::kafka::encode::{InPlace, Writer};
+use crate::engine::wire::kafka::fetch_set::{FetchEntry, FetchSet, Marks, Slot};
 use crate::engine::wire::kafka::prelude::*;
-use crate::engine::wire::kafka::records::{self, EncodedSize, ResponseLimit};
+use crate::engine::wire::kafka::records::{self, EncodedSize, ReadRecords, ResponseLimit};
 use alloc::rc::Rc;
 use core::cell::Cell;
 
@@ -130,11 +130,12 @@ impl Draft<'_> {
         };
         let is_in_range = marks.is_some_and(|it| (it.log_start..=it.high_watermark).contains(&position.offset));
         if room.bytes == 0 && is_in_range {
-            self.write_or_omit(exchange, &set[slot], slot, InPlace::default(), &|| false);
+            exchange.response.write_if(&without_records(&set[slot]), &|| self.has_news(&set[slot]));
+            self.reported.push(slot);
             return 0;
         }
         match read::slice(exchange, set, slot, position.offset, room.bytes).await {
-            Ok(slice) => self.write_slice(exchange, &set[slot], slot, &slice, room),
+            Ok(mut slice) => self.write_slice(exchange, &set[slot], slot, &mut slice, room).await,
             Err(Failure { code, .. }) => {
                 let error_code = if code == UNKNOWN_TOPIC_ID { self.plan.unknown_id } else { code };
                 exchange.response.write(&PartitionResponse { error_code, ..without_records(&set[slot]) });
@@ -145,21 +146,33 @@ impl Draft<'_> {
         }
     }
 
-    fn write_slice(
+    async fn write_slice(
         &mut self,
         exchange: &mut Exchange,
         entry: &FetchEntry,
         slot: Slot,
-        slice: &Slice,
+        slice: &mut Slice,
         room: ResponseLimit,
     ) -> usize {
-        let bytes_read = slice.messages.stored_bytes().min(slice.reply_bytes_max as usize);
+        let stored_bytes = slice.messages.stored_bytes();
+        let bytes_read = stored_bytes.min(slice.reply_bytes_max as usize);
         let offset = entry.position.offset;
-        let (encoded, version) = (Cell::new(EncodedSize::default()), exchange.version);
-        let append = |out: &mut Vec<u8>| encoded.set(records::encode(out, slice, offset, room, version));
-        let records = InPlace { expected: bytes_read.min(room.bytes), append: &append };
-        self.write_or_omit(exchange, entry, slot, records, &|| encoded.get().bytes > 0);
-        let EncodedSize { bytes, records, reaches_end } = encoded.get();
+        let part = PartitionPart {
+            head: PartitionHead::of(entry),
+            has_news: self.has_news(entry),
+            records: ReadRecords::take_from(slice),
+            offset,
+            room,
+            expected_bytes: bytes_read.min(room.bytes),
+        };
+        let memory_bytes = 2 * stored_bytes;
+        let EncodedSize { bytes, records, reaches_end } =
+            if exchange.client.compute_room().admits(part.expected_bytes, memory_bytes) {
+                Box::pin(part.write_in_thread(exchange, memory_bytes)).await
+            } else {
+                part.write(&mut exchange.response)
+            };
+        self.reported.push(slot);
         self.limit = self.limit.min(slice.reply_bytes_max as usize);
         // What was read in vain counts too. Otherwise one request could read a large message of every partition (P13).
         let cost = if bytes == 0 && self.has_batch { bytes_read } else { bytes };
@@ -177,18 +190,9 @@ impl Draft<'_> {
         bytes
     }
 
-    /// `has_batches` is asked after `records` were written, because only that shows whether one fits.
-    fn write_or_omit(
-        &mut self,
-        exchange: &mut Exchange,
-        entry: &FetchEntry,
-        slot: Slot,
-        records: InPlace<'_>,
-        has_batches: &dyn Fn() -> bool,
-    ) {
-        let has_news = || self.plan.named.is_some() || entry.marks != entry.reported || has_batches();
-        exchange.response.write_if(&PartitionResponse { records, ..without_records(entry) }, &has_news);
-        self.reported.push(slot);
+    /// Whether the partition is in the response even without batches.
+    fn has_news(&self, entry: &FetchEntry) -> bool {
+        self.plan.named.is_some() || entry.marks != entry.reported
     }
 
     fn take_shortfall(&mut self) -> Option<Shortfall> {
@@ -212,12 +216,61 @@ impl Draft<'_> {
     }
 }
 
+/// What a response has of every partition.
+#[derive(Clone, Copy)]
+struct PartitionHead {
+    index: i32,
+    marks: Option<Marks>,
+}
+
+impl PartitionHead {
+    fn of(entry: &FetchEntry) -> PartitionHead {
+        PartitionHead { index: entry.index, marks: entry.marks }
+    }
+
+    fn response<'a>(self) -> PartitionResponse<'a> {
+        PartitionResponse {
+            partition_index: self.index,
+            high_watermark: self.marks.map_or(-1, |marks| marks.high_watermark as i64),
+            last_stable_offset: self.marks.map_or(-1, |marks| marks.last_stable as i64),
+            log_start_offset: self.marks.map_or(-1, |marks| marks.log_start as i64),
+            ..Default::default()
+        }
+    }
+}
+
 fn without_records<'a>(entry: &FetchEntry) -> PartitionResponse<'a> {
-    PartitionResponse {
-        partition_index: entry.index,
-        high_watermark: entry.marks.map_or(-1, |marks| marks.high_watermark as i64),
-        last_stable_offset: entry.marks.map_or(-1, |marks| marks.last_stable as i64),
-        log_start_offset: entry.marks.map_or(-1, |marks| marks.log_start as i64),
-        ..Default::default()
+    PartitionHead::of(entry).response()
+}
+
+/// A partition with the records that were read for it.
+struct PartitionPart {
+    head: PartitionHead,
+    has_news: bool,
+    records: ReadRecords,
+    /// The consumer's.
+    offset: u64,
+    room: ResponseLimit,
+    expected_bytes: usize,
+}
+
+impl PartitionPart {
+    fn write(&self, response: &mut Writer) -> EncodedSize {
+        let (encoded, version) = (Cell::new(EncodedSize::default()), response.version);
+        let append =
+            |out: &mut Vec<u8>| encoded.set(records::encode(out, &self.records, self.offset, self.room, version));
+        let records = InPlace { expected: self.expected_bytes, append: &append };
+        // Only writing shows whether a batch fits.
+        let is_kept = || self.has_news || encoded.get().bytes > 0;
+        response.write_if(&PartitionResponse { records, ..self.head.response() }, &is_kept);
+        encoded.get()
+    }
+
+    async fn write_in_thread(self, exchange: &mut Exchange, memory_bytes: usize) -> EncodedSize {
+        let mut response = core::mem::take(&mut exchange.response);
+        let write = move || (self.write(&mut response), response);
+        let encoded;
+        (encoded, exchange.response) = exchange.client.compute(memory_bytes, write).await;
+        encoded
     }
 }

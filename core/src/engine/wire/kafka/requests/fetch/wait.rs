@@ -56,8 +56,9 @@ async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: Slot, sho
     // That is the default of clients. Any record is enough then, so none has to be read.
     let lacks_one_byte = shortfall.wanted_bytes - shortfall.bytes == 1;
     let room = ResponseLimit { bytes: if lacks_one_byte { 0 } else { tail.room_bytes }, is_first: false };
-    let Ok(slice) = read::slice(exchange, set, slot, tail.next_offset, room.bytes).await else { return false };
-    let encoded = records::encode(&mut Vec::new(), &slice, tail.next_offset, room, exchange.version);
+    let Ok(mut slice) = read::slice(exchange, set, slot, tail.next_offset, room.bytes).await else { return false };
+    let read = records::ReadRecords::take_from(&mut slice);
+    let encoded = records::encode(&mut Vec::new(), &read, tail.next_offset, room, exchange.version);
     let room_bytes = tail.room_bytes.saturating_sub(encoded.bytes);
     shortfall.tails.insert(slot, Tail { next_offset: slice.next, room_bytes });
     shortfall.bytes += encoded.bytes;
