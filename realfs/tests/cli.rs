@@ -170,7 +170,7 @@ fn a_producer_that_is_run_again_stores_nothing_twice() {
 #[test]
 fn any_bytes_key_and_headers_come_back() {
     let broker = Broker::start(&[]);
-    let bytes: Vec<u8> = (0..=255).chain([b'\r']).collect();
+    let bytes: Vec<u8> = (0..=255).chain(*b"\r").collect();
     assert_eq!(broker.run_with(&bytes, &["pub", "--whole", "--key", "a b%", "--header", "h=ü"]).0, 0);
     let output = broker.command(&["consume", "--offset", "0", "--format", "raw"]).output().unwrap();
     assert_eq!(output.stdout, bytes);

@@ -110,7 +110,7 @@ def test_credentials() -> None:
         faults = []
         for deletions, upsertions in changes:
             answers = [change_credentials(side, deletions, upsertions) for side in sides]
-            for theirs, ours in zip(*answers):
+            for theirs, ours in zip(*answers, strict=False):
                 if theirs != ours:
                     shown = [(it["Name"], it["Mechanism"], it["Iterations"]) for it in upsertions]
                     faults.append(f"deleting {deletions}, setting {shown}\n  Kafka    {theirs}\n  Plimsoll {ours}")
@@ -152,7 +152,7 @@ def test_refusals() -> None:
         *(acl("ALLOW", "alice", operation, "CLUSTER", "kafka-cluster") for operation in RESERVED),
     ]
     *results, last = side.admin.ask("CreateACLs", {"Creations": [*refused, valid]})["Results"]
-    for creation, result in zip(refused, results):
+    for creation, result in zip(refused, results, strict=False):
         assert result["ErrorCode"] == INVALID_REQUEST and result["ErrorMessage"], f"{creation}: {result}"
     equal(last["ErrorCode"], 0)
     equal(described(side.admin.ask("DescribeACLs", EVERY_ACL)), [text_of(valid)])
@@ -243,7 +243,7 @@ class Comparison:
         all_theirs, all_ours = self.pool.map(lambda side: Visit(side, user, seed).run(), self.sides)
         equal([outcome.label for outcome in all_ours], [outcome.label for outcome in all_theirs])
         acls = described(self.sides[0].must("DescribeACLs", {**EVERY_ACL, "Principal": f"User:{user}"}))
-        for theirs, ours in zip(all_theirs, all_ours):
+        for theirs, ours in zip(all_theirs, all_ours, strict=False):
             self.count(theirs)
             if theirs.facts != ours.facts:
                 self.differences[theirs.label].append(describe_difference(theirs, ours, user, acls))
@@ -330,7 +330,7 @@ def everything_for(user: str) -> list[Fields]:
 
 
 def acl(permission: str, user: str, operation: str, resource_type: str, name: str) -> Fields:
-    return dict(zip(FIELDS, [permission, f"User:{user}", "*", operation, resource_type, "LITERAL", name]))
+    return dict(zip(FIELDS, [permission, f"User:{user}", "*", operation, resource_type, "LITERAL", name], strict=False))
 
 
 def text_of(acl_or_filter: Fields) -> str:

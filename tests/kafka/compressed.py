@@ -56,7 +56,7 @@ class Client(NamedTuple):
     def check_consumes(self, broker: Broker, topics: list[str], records: list[Record]) -> None:
         found = self.run(["consume", broker.address, str(CONSUMED_FROM), str(len(records)), *topics]).splitlines()
         expected = [f"{offset} {record}" for offset, record in enumerate(records)][CONSUMED_FROM:] * len(topics)
-        for found_line, expected_line in zip(found, expected):
+        for found_line, expected_line in zip(found, expected, strict=False):
             equal(found_line, expected_line)
         equal(len(found), len(expected))
 

@@ -43,7 +43,7 @@ class Ledger:
         self.faults += [f"stored twice: {value}" for value, count in Counter(value for *_, value in stored).items() if count > 1]
         for partition, log in logs.items():
             values = [log[offset] for offset in sorted(log)]
-            self.faults += [f"reordered: {a} before {b} in partition {partition}" for a, b in zip(values, values[1:]) if a > b]
+            self.faults += [f"reordered: {a} before {b} in partition {partition}" for a, b in zip(values, values[1:], strict=False) if a > b]
         self.faults += [f"not consumed: {record}" for record in sorted(set(stored) - set(self.consumed))]
         self.faults += [f"consumed but not stored: {record}" for record in sorted(set(self.consumed) - set(stored))]
 

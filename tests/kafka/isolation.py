@@ -137,7 +137,7 @@ def check_gaps(client: Command) -> None:
         producer.list_topics("t", WAIT)
         keys = ["gone", f"a{len(kept)}", "gone", f"b{len(kept)}", "gone"]
         offsets = send(producer, "t", [{"key": key, "value": key * 100} for key in keys])
-        kept |= {offset: key * 100 for offset, key in zip(offsets, keys) if key != "gone"}
+        kept |= {offset: key * 100 for offset, key in zip(offsets, keys, strict=False) if key != "gone"}
     [tombstone] = send(producer, "t", [{"key": "gone", "value": None}])
     broker.lines("ALTER @t compact=yes compact-max-lag-ms=100 tombstone-ms=100")
     until("it is compacted", lambda: len(values(broker, "read_uncommitted")) == len(kept))
@@ -151,7 +151,7 @@ def check_gaps(client: Command) -> None:
 def begin(producer: Producer, texts: list[str]) -> dict[int, str]:
     """Begins a transaction with these records, and returns them by their offsets."""
     producer.begin_transaction()
-    return dict(zip(send(producer, "t", [{"key": text, "value": text} for text in texts]), texts))
+    return dict(zip(send(producer, "t", [{"key": text, "value": text} for text in texts]), texts, strict=False))
 
 
 class Reader:

@@ -113,7 +113,7 @@ def await_group(target: Cluster, topic: str) -> None:
     """By default MirrorMaker may set a group back by 100 records (offset.lag.max)."""
 
     def is_near_the_end() -> list[bool]:
-        return [end - 101 <= offset <= end for offset, end in zip(target.committed("billing", topic), target.ends(topic))]
+        return [end - 101 <= offset <= end for offset, end in zip(target.committed("billing", topic), target.ends(topic), strict=False)]
 
     eventually(is_near_the_end, [True] * PARTITIONS)
 

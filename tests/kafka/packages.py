@@ -22,7 +22,7 @@ CONFLUENT = "2.16.2"
 OLD_CONFLUENT = "2.6.0"
 FLINK = "2.2.1"
 FLINK_KAFKA = "5.0.0-2.2"
-FRANZ = "1.22.3"
+FRANZ = "1.22.6"
 # Read tests/long/kafka_suites/selection.py before you raise this one.
 FRANZ_TESTS = "1.22.4"
 KAFKA = "4.4.0"
@@ -32,9 +32,9 @@ MIRROR_MAKER = "4.3.2"
 KAFKA_GO = "0.4.51"
 KAFKA_PYTHON_2 = "2.3.3"
 KAFKA_PYTHON_3 = "3.0.13"
-PYTHON_CODECS = "lz4==4.4.4 python-snappy==0.7.3 zstandard==0.25.0"
+PYTHON_CODECS = "lz4==4.4.5 python-snappy==0.7.3 zstandard==0.26.0"
 KAFKAJS = "2.2.4"
-SARAMA = "1.62.0"
+SARAMA = "1.63.0"
 SPRING_KAFKA = "4.2.0"
 ARTIFACTS = [f"org.apache.kafka:{name}:{KAFKA}" for name in ("kafka_2.13", "kafka-tools", "kafka-streams", "connect-runtime", "connect-json")]
 # Kafka's artifacts bring no logger, and without one a failed case would not say why.
@@ -54,7 +54,11 @@ def confluent() -> Path:
 
 
 def old_confluent() -> Path:
-    commands = ["python3 -m venv v", f"v/bin/pip install -q --only-binary :all: confluent-kafka=={OLD_CONFLUENT}"]
+    """It was built only for Pythons up to 3.13, such as Debian's own."""
+    python = next(filter(shutil.which, ["/usr/bin/python3.13", "/usr/bin/python3.12", "/usr/bin/python3.11"]), None)
+    if not python:
+        sys.exit(f"confluent-kafka {OLD_CONFLUENT} needs Python 3.11 to 3.13 in /usr/bin; install python3-venv")
+    commands = [f"{python} -m venv v", f"v/bin/pip install -q --only-binary :all: confluent-kafka=={OLD_CONFLUENT}"]
     return installed("old-confluent-kafka", OLD_CONFLUENT, None, {}, commands) / "v/bin/python"
 
 

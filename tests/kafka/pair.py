@@ -253,7 +253,7 @@ class Client:
 
         def gap(times: dict[int, float]) -> float:
             moments = [begin, *(at for at in times.copy().values() if begin < at < end), end]
-            return max(later - earlier for earlier, later in zip(moments, moments[1:]))
+            return max(later - earlier for earlier, later in zip(moments, moments[1:], strict=False))
 
         return f"{gap(self.acknowledged):4.1f} s / {gap(self.consumed):4.1f} s"
 

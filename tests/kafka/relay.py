@@ -65,7 +65,7 @@ class Connection:
         final = f"c=biws,r={attributes['r']}"
         stored_key = hashlib.new(digest, client_key).digest()
         signature = hmac.digest(stored_key, f"{first},{challenge},{final}".encode(), digest)
-        proof = to_base64(bytes(left ^ right for left, right in zip(client_key, signature)))
+        proof = to_base64(bytes(left ^ right for left, right in zip(client_key, signature, strict=False)))
         return self.ask("SASLAuthenticate", {"SASLAuthBytes": f"{final},p={proof}".encode()})["ErrorCode"] == 0
 
     def close(self) -> None:

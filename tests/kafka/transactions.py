@@ -135,7 +135,7 @@ def kafkas_tool() -> None:
 
     def rows(arguments: str) -> list[dict[str, str]]:
         head, *lines = tool(broker, f"transactions {arguments}").splitlines()
-        return [dict(zip(head.split(), line.split())) for line in lines]
+        return [dict(zip(head.split(), line.split(), strict=False)) for line in lines]
 
     equal([(it["TransactionalId"], it["TransactionState"]) for it in rows("list")], [("shop", "Ongoing")])
     equal([it["TopicPartitions"] for it in rows("describe --transactional-id shop")], ["t-0"])

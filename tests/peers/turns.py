@@ -144,8 +144,8 @@ def compare(peer: str, start: Start, prepare: Prepare, arguments: argparse.Names
 
 def summary(own: list[Figures], peer: list[Figures]) -> dict[str, Any]:
     """Medians. A ratio is taken within a round, because the speed of a machine changes from minute to minute."""
-    ratios = [ours.per_second / theirs.per_second for ours, theirs in zip(own, peer)]
-    cpu_ratios = [ours.cpu_us_per_message() / theirs.cpu_us_per_message() for ours, theirs in zip(own, peer)]
+    ratios = [ours.per_second / theirs.per_second for ours, theirs in zip(own, peer, strict=False)]
+    cpu_ratios = [ours.cpu_us_per_message() / theirs.cpu_us_per_message() for ours, theirs in zip(own, peer, strict=False)]
     forces = sum(figures.forces for figures in own)
     return {
         "per_second": statistics.median(figures.per_second for figures in own),

@@ -342,7 +342,7 @@ fn the_web_page_is_for_users_too() {
         ["Basic c2hvcDpzZWNyZXQgb2Ygc2hvcA==", "Basic d2F0Y2hlcjpzZWNyZXQgb2Ygd2F0Y2hlcg==", "Basic c2hvcDp3cm9uZw=="];
     let status = |line: &str, login: &str, body: &str| {
         let mut headers = vec![("Content-Type", "application/json")];
-        headers.extend(Some(("Authorization", login)).filter(|_| !login.is_empty()));
+        headers.extend((!login.is_empty()).then_some(("Authorization", login)));
         let (status, head, body) = request(&page, line, &headers, body);
         assert_eq!(head.contains("www-authenticate: basic"), status == 401, "{head}");
         assert!(!head.contains("secret of") && !body.contains("secret of"));

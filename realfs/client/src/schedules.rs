@@ -186,7 +186,7 @@ impl<T: Transport> Session<T> {
         let receipt = |rest: &[u8]| {
             let mut words = words(rest);
             let (offset, level) = (parse_number(words.next()?)?, parse_level(words.next()?, Level::Durable)?);
-            let partition = Some(Fields(rest).partition()?).filter(|_| has_partitions);
+            let partition = has_partitions.then_some(Fields(rest).partition()?);
             Some(Receipt { partition, offset, level, duplicate: Some(false) })
         };
         self.ask("SCHEDULE", topic, &[Word::Name(name), Word::Text("run")], "OK ", receipt).await

@@ -9,7 +9,6 @@ use crate::escape::readable_names;
 use crate::owner::{Owner, keep_access};
 use crate::server::USERS_BYTES_MAX;
 use crate::{calls, text};
-use argon2::password_hash::SaltString;
 use argon2::{Argon2, PasswordHash, PasswordHasher, PasswordVerifier};
 use plimsoll_client::KafkaUser;
 use plimsoll_core::engine::access::{Right, Rights, User, Users, is_user_name};
@@ -383,10 +382,10 @@ fn password(user: &str) -> Result<Secret, Failure> {
 }
 
 fn hash(password: &Secret) -> Result<Secret, Failure> {
-    let failed = |what: String| Failure::Refused(format!("cannot hash the password: {what}"));
-    let salt = SaltString::encode_b64(&random()?).map_err(|error| failed(error.to_string()))?;
-    let hash = Argon2::default().hash_password(password.expose().as_bytes(), &salt);
-    hash.map(|hash| Secret::new(hash.to_string())).map_err(|error| failed(error.to_string()))
+    match Argon2::default().hash_password_with_salt(password.expose().as_bytes(), &random()?) {
+        Ok(hash) => Ok(Secret::new(hash.to_string())),
+        Err(error) => Err(Failure::Refused(format!("cannot hash the password: {error}"))),
+    }
 }
 
 fn is_hash_of(hash: &Secret, password: &Secret) -> bool {

@@ -100,12 +100,10 @@ impl PasswordCache {
 mod tests {
     use super::*;
     use argon2::PasswordHasher;
-    use argon2::password_hash::SaltString;
 
     #[test]
     fn only_the_right_password_fits_the_first_time_and_later() {
-        let salt = SaltString::encode_b64(&[7; 16]).unwrap();
-        let hash = Argon2::default().hash_password(b"right", &salt).unwrap().to_string();
+        let hash = Argon2::default().hash_password_with_salt(b"right", &[7; 16]).unwrap().to_string();
         let (hash, mut known) = (Secret::new(hash), PasswordCache::default());
         for (password, expected) in [("wrong", false), ("right", true), ("right", true), ("wrong", false)] {
             assert_eq!(known.is_right(&Secret::new(password.into()), &hash), expected);

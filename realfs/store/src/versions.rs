@@ -7,7 +7,7 @@ use crate::keys::number;
 use plimsoll_core::engine::effect::Version;
 
 /// The key of the series, and of the claim that has continued it last.
-pub(crate) const SERIES_KEY: [u8; 1] = [b'w'];
+pub(crate) const SERIES_KEY: [u8; 1] = *b"w";
 
 #[derive(Clone, Copy)]
 pub(crate) struct Series {

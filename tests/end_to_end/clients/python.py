@@ -86,7 +86,7 @@ class Tasks(Threads):
         async def call_with_timeout():
             try:
                 return await asyncio.wait_for(call(), self.random.uniform(0.001, 0.01))
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 raise CallError("cancelled") from None
 
         return asyncio.run_coroutine_threadsafe(call_with_timeout() if self.random.random() < 0.05 else call(), LOOP).result()

@@ -177,7 +177,7 @@ class Clients:
         is_commit_asked = False
         try:
             producer.begin_transaction()
-            for order, value in zip(orders, values):
+            for order, value in zip(orders, values, strict=False):
                 producer.produce("billed", value, partition=order.partition())
             offsets = [TopicPartition("orders", partition, end) for partition, end in ends.items()]
             retried(producer.send_offsets_to_transaction, offsets, consumer.consumer_group_metadata())

@@ -270,7 +270,7 @@ def kill(setups: Setups) -> None:
                 primary.end(SIGKILL)
                 for repeater in repeaters:
                     repeater.stop()
-                for name, repeater in zip(publishers, repeaters):
+                for name, repeater in zip(publishers, repeaters, strict=False):
                     if not repeater.answered:
                         raise Failure(f"{name} has got no answer")
                 await_role(pair, standby, "READY")

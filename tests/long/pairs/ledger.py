@@ -53,7 +53,7 @@ def check_one_primary(writers: Sequence[Writer]) -> list[str]:
     replicated = [it for it in answers(writers, "replicated") if it.level == Level.REPLICATED]
     by_offset = sorted(replicated, key=lambda it: it.offset)
     return none("pairs of answers show two primaries",
-                ((one, other) for one, other in zip(by_offset, by_offset[1:])
+                ((one, other) for one, other in zip(by_offset, by_offset[1:], strict=False)
                  if one.offset == other.offset or other.answered < one.asked))
 
 

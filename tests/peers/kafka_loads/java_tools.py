@@ -31,7 +31,7 @@ def throughput(server: Server, arguments: argparse.Namespace) -> Rows:
 
     def consume(topic: str, records: int) -> float:
         output = tool("ConsumerPerformance", f"--topic {topic} --num-records {records} --timeout 60000")
-        row = dict(zip(*(line.split(", ") for line in output.splitlines() if line.count(", ") > 5)))
+        row = dict(zip(*(line.split(", ") for line in output.splitlines() if line.count(", ") > 5), strict=False))
         if int(row["data.consumed.in.nMsg"]) != records:
             sys.exit(f"not all of {records} records were consumed:\n{output}")
         # This figure leaves out the time that it takes to join the group.

@@ -33,8 +33,8 @@ def throughput(records: int, server: Server, arguments: argparse.Namespace) -> R
     )
     output = server.run_client(command).stdout
     lines = output.splitlines()
-    for case, header, figures in zip(lines[::3], lines[1::3], lines[2::3]):
-        row = dict(zip(header.split(", "), figures.split(", ")))
+    for case, header, figures in zip(lines[::3], lines[1::3], lines[2::3], strict=False):
+        row = dict(zip(header.split(", "), figures.split(", "), strict=False))
         if row.get("data.consumed.in.nMsg") != str(records):
             sys.exit(f"not exactly {records} records were consumed:\n{output}")
         if case != "warm":

@@ -10,7 +10,8 @@ import json
 import logging
 import signal
 import sys
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 from plimsoll import AsyncClient, AsyncWorker, Client, Message, Position, Transaction, Worker
 

@@ -269,7 +269,7 @@ impl QueueState {
             self.backlog.remove_all(from..u64::MAX);
         }
         let mut operations = Vec::from([encode_checkpoint(&self.replayed, &self.backlog)]);
-        let mut from = Some(0).filter(|_| self.backlog.len() > 0 || !self.errors.is_empty());
+        let mut from = (self.backlog.len() > 0 || !self.errors.is_empty()).then_some(0);
         while let Some((page, next)) = from.map(|from| encode_page(&self.backlog, &self.errors, from, PAGE_ENTRIES)) {
             operations.push(page);
             from = next;

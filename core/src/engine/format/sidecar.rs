@@ -96,7 +96,7 @@ pub fn decode(bytes: &[u8]) -> Option<Sidecar> {
     if count == 0 || count > ENTRIES_MAX || entries.len() != count * ENTRY_BYTES {
         return None;
     }
-    let entries = entries.chunks_exact(ENTRY_BYTES).map(|bytes| Entry {
+    let entries = entries.as_chunks::<ENTRY_BYTES>().0.iter().map(|bytes| Entry {
         offset: u64_at(bytes, 0),
         position: u64_at(bytes, 8),
         time_before_ms: u64_at(bytes, 16) as i64,

@@ -7,14 +7,14 @@ import operator
 import re
 import reprlib
 from collections.abc import Iterable, Mapping
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 from urllib.parse import quote
 
 _INTEGER = re.compile(r"[-+]?[0-9]+")
 _WORD = re.compile(r"[^\x00-\x20\x7f]+")
 _MARKED = re.compile(r"@[A-Za-z0-9_-][A-Za-z0-9._-]{0,99}")
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
 
 
@@ -130,7 +130,7 @@ def field_name(argument: str, value: object) -> str:
 
 
 def formatted(value: object) -> object:
-    """Before Python 3.11, `format` gives the value of a member of `(str, Enum)`, while `str` gives its name."""
+    """A string or a number as an f-string would show it."""
     return format(value) if isinstance(value, (str, int)) else value
 
 

@@ -6,7 +6,7 @@ import os
 import ssl
 from collections.abc import Sequence
 from types import MethodType
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
 from . import _arguments as check
@@ -19,11 +19,10 @@ from ._steps import Steps
 from ._transports import TaskDriver
 from ._unread import Unread
 
-Driver = TypeVar("Driver", ThreadDriver, TaskDriver)
 _clients: WeakValueDictionary[int, BaseClient[Any]] = WeakValueDictionary()
 
 
-class BaseClient(Generic[Driver]):
+class BaseClient[Driver: (ThreadDriver, TaskDriver)]:
     _driver_type: type[Driver]
 
     def __init__(

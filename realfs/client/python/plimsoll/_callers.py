@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import asyncio
 import threading
+from collections.abc import Callable
 from contextvars import ContextVar, copy_context
 from functools import wraps
-from typing import Any, Callable
+from typing import Any
 from weakref import ref
 
 PUBLISHER: ContextVar[Callable[[], object]] = ContextVar("plimsoll_publisher", default=lambda: None)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import socket
 import ssl
 import time
-from typing import TypeVar
 
 from . import _requests as requests
 from ._connection import Address, Options
@@ -14,7 +13,6 @@ from ._link import Call, Link, TlsRequired
 from ._protocol import Request
 from ._steps import Open, Receive, Steps
 
-T = TypeVar("T")
 PROBE_TIMEOUTS = (1.0, 5.0)
 """Each address gets little time at first, so that one that hangs does not hold up the others."""
 UNTRUSTED = (18, 19, 20, 21)
@@ -100,7 +98,7 @@ class Connector:
         return link
 
 
-def reply(call: Call[T], timeout: float) -> Steps[T]:
+def reply[T](call: Call[T], timeout: float) -> Steps[T]:
     """Waits for a reply. A link fails when it is silent for `timeout` seconds beyond the wait of its oldest request."""
     link, begun = call.link, time.monotonic()
 
@@ -145,7 +143,7 @@ def _is_denied(error: Exception) -> bool:
     return isinstance(error, Refused) and error.code == "DENIED"
 
 
-def _or_close(link: Link, request: Request[T], timeout: float) -> Steps[T]:
+def _or_close[T](link: Link, request: Request[T], timeout: float) -> Steps[T]:
     try:
         return (yield from reply(link.send(request), timeout))
     except BaseException:

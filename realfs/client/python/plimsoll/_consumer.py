@@ -9,8 +9,9 @@ from __future__ import annotations
 import math
 import time
 from collections import Counter
+from collections.abc import Callable
 from functools import partial
-from typing import Any, Callable, TypeVar, Union
+from typing import Any, TypeVar
 from weakref import WeakValueDictionary
 
 from . import _arguments as check
@@ -26,7 +27,7 @@ from ._steps import Semaphore, Steps
 from ._transaction import Committed
 
 T = TypeVar("T")
-Deliveries = list[Union[Message, Gap]]
+Deliveries = list[Message | Gap]
 
 CONNECTIONS_MAX = 8
 LONG_POLL_MS = 1000

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Callable, TypeVar
+from typing import TypeVar
 
 from . import _requests as requests
 from ._connection import STARTING_PAUSE, Options

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Sequence
 from dataclasses import dataclass, field, replace
-from typing import NamedTuple, Union
+from typing import NamedTuple
 from urllib.parse import quote_from_bytes
 
 from . import _arguments as check
 from ._position import Located, Location, Log, Position, by_log
 from ._protocol import Buffer, Id, Message, Request, Text, ask, ask_list, ask_messages, fields, id_words
 
-Job = Union[Position, Located]
+Job = Position | Located
 SETTLED = {"RETRY": "RETRIED ", "DROP": "DROPPED "}
 
 

@@ -5,16 +5,14 @@ from __future__ import annotations
 import time
 from abc import ABC, abstractmethod
 from collections import deque
-from collections.abc import Generator
-from typing import Any, Callable, Generic, TypeVar
+from collections.abc import Callable, Generator
+from typing import Any
 
 from ._connection import Address
 from ._errors import PlimsollError, Refused
 from ._held import Held
 from ._legacy_sentences import requires_tls
 from ._protocol import Buffer, Level, Published, Request
-
-T = TypeVar("T")
 
 
 class TlsRequired(ConnectionError):
@@ -41,7 +39,7 @@ class Signal:
             callback()
 
 
-class Call(Signal, Generic[T]):
+class Call[T](Signal):
     """A request that was sent. It stays in the queue when its caller gives up, so that no other caller gets its reply."""
 
     value: T
@@ -75,7 +73,7 @@ class Link(ABC):
     def _disconnect(self) -> None:
         """Closes the socket, without blocking."""
 
-    def send(self, request: Request[T]) -> Call[T]:
+    def send[T](self, request: Request[T]) -> Call[T]:
         call = Call(self, request)
         try:
             self.calls.append(call)

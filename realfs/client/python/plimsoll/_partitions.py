@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import Callable, TypeVar
 
 from . import _arguments as check
 from . import _jobs as jobs
@@ -17,8 +16,6 @@ from ._position import Position
 from ._protocol import Message, Request, Text, topic_name
 from ._requests import Offsets, Partition
 from ._steps import Steps
-
-Entry = TypeVar("Entry", Waiting, Pending, Message)
 
 
 def listed(engine: Engine, topic: str | None) -> Steps[list[Partition]]:
@@ -35,7 +32,8 @@ def positions(engine: Engine, topic: str | None, request: Request[Offsets]) -> S
     offsets = yield from engine.ask(request)
     # The name may be that of a single partition, whose index the reply does not tell.
     partitions = yield from listed(engine, topic)
-    return [Position(partition.number, offset) for partition, offset in zip(partitions, offsets) if offset is not None]
+    pairs = zip(partitions, offsets, strict=False)
+    return [Position(partition.number, offset) for partition, offset in pairs if offset is not None]
 
 
 def waiting(engine: Engine, topic: str | None, queue: str, kind: str, page: Page) -> Steps[list[Waiting]]:
@@ -102,7 +100,7 @@ def covered(engine: Engine, topic: str | None) -> Steps[list[Partition]]:
     return []
 
 
-def _list(
+def _list[Entry: (Waiting, Pending, Message)](
     engine: Engine, topic: str | None, page: Page, request: Callable[[str | None, int, int], Request[list[Entry]]]
 ) -> Steps[list[Entry]]:
     whole = request(topic, *_bounds(page))
@@ -116,7 +114,7 @@ def _list(
     return entries
 
 
-def _list_logs(
+def _list_logs[Entry: (Waiting, Pending, Message)](
     engine: Engine, logs: Sequence[Partition], page: Page, request: Callable[[str, int, int], Request[list[Entry]]]
 ) -> Steps[list[Entry]]:
     """Lists one log after the other, so that `max` bounds the whole list and the next page can begin anywhere."""

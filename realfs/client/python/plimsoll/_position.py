@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import NamedTuple, Union
+from typing import NamedTuple
 
 from . import _arguments as check
 
@@ -47,7 +47,7 @@ class Log(NamedTuple):
     name: str | None = None
 
     def may_be(self, other: Log) -> bool:
-        return all(mine is None or theirs is None or mine == theirs for mine, theirs in zip(self, other))
+        return all(mine is None or theirs is None or mine == theirs for mine, theirs in zip(self, other, strict=False))
 
 
 class Located:
@@ -63,7 +63,7 @@ class Located:
         raise NotImplementedError
 
 
-Location = Union[int, Position, Located]
+Location = int | Position | Located
 
 
 class Target(NamedTuple):

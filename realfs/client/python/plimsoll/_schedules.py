@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from datetime import datetime, timezone, tzinfo
+from datetime import UTC, datetime, tzinfo
 from functools import partial
 from typing import Literal
 from urllib.parse import quote_from_bytes, unquote_to_bytes
@@ -133,7 +133,7 @@ def _schedule(text: str) -> Schedule:
         headers=tuple((name.decode("utf-8", "surrogateescape"), value) for name, value in headers),
         paused=row["paused"] == "yes",
         next=tuple(datetime.fromisoformat(local) for local in row.get("nextLocal", "").split(",") if local),
-        last=datetime.fromtimestamp(int(row["last"]) / 1000, timezone.utc) if "last" in row else None,
+        last=datetime.fromtimestamp(int(row["last"]) / 1000, UTC) if "last" in row else None,
         job=Position.parse(row["job"]) if "job" in row else None,
         skipped=int(row["skipped"]),
         problem=row.get("problem"),

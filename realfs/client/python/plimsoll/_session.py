@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import time
-from typing import Callable, TypeVar
+from collections.abc import Callable
+from typing import TypeVar
 
 from . import _requests as requests
 from ._connection import FIRST_PAUSE, LONGEST_PAUSE, STARTING_PAUSE, Address

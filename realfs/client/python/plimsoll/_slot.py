@@ -11,11 +11,11 @@ import threading
 import time
 import traceback
 from collections import Counter
-from collections.abc import Awaitable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
-from typing import Any, Callable, Union
+from typing import Any
 
 from ._asynchronous import AsyncClient
 from ._connection import Options
@@ -26,7 +26,7 @@ from ._protocol import Gap, Group, Message
 from ._requests import REASON_BYTES, busy, configure, create_queue, partitions, queues, topics
 from ._transaction import Transaction
 
-HandlerResult = Union[BaseException, Transaction, None]
+HandlerResult = BaseException | Transaction | None
 """What the handler has raised, or else the results to publish."""
 Attempt = Callable[[Message], Coroutine[Any, Any, HandlerResult]]
 

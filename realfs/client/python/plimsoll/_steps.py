@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import math
 from collections import OrderedDict
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from dataclasses import dataclass
-from typing import Any, Callable, TypeVar, Union
+from typing import Any, TypeVar
 
 from ._connection import Address
 from ._link import Call, Link, Signal
@@ -56,7 +56,7 @@ class Invoke:
     function: Callable[[], object]
 
 
-Step = Union[Open, Refresh, Receive, Wait, Invoke]
+Step = Open | Refresh | Receive | Wait | Invoke
 Steps = Generator[Step, Any, T]
 
 

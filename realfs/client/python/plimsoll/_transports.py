@@ -127,7 +127,6 @@ async def _connect(step: Open, tls: ssl.SSLContext | None) -> TransportLink:
 
 
 async def _wait(signal: Signal, timeout: float) -> None:
-    """Does not use `asyncio.wait_for`, which can swallow a cancellation before Python 3.12."""
     loop = asyncio.get_running_loop()
     woken = loop.create_future()
 

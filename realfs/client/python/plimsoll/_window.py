@@ -6,7 +6,6 @@ import warnings
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, MappingView, Sequence
 from dataclasses import dataclass
-from typing import Union
 
 from . import _arguments as check
 from ._connection import FULL_PAUSE
@@ -17,7 +16,7 @@ from ._protocol import TEMPORARY, Level, Publication, Published, Request, Value,
 from ._session import Session
 from ._steps import Invoke, Steps, sleep
 
-Outcome = Union[Published, Refused, ConnectionLost]
+Outcome = Published | Refused | ConnectionLost
 
 
 def is_in_memory(messages: object) -> bool:

@@ -8,11 +8,10 @@ import inspect
 import os
 import secrets
 import socket
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
 from dataclasses import replace
-from typing import Callable, Generic, TypeVar
 
 from . import _arguments as check
 from ._asynchronous import AsyncClient
@@ -24,12 +23,11 @@ from ._signals import stop_on_signal
 from ._slot import Attempt, HandlerResult, Shared, Slot
 from ._transaction import Transaction, copy_results
 
-Result = TypeVar("Result")
 IS_ASYNC = "the handler is async, and Worker can't await it; use AsyncWorker"
 IS_GENERATOR = "the handler has a yield, so calling it does not run it; make it a function that returns"
 
 
-class BaseWorker(Generic[Result]):
+class BaseWorker[Result]:
     def __init__(
         self,
         client: Client | AsyncClient,

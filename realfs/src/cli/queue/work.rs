@@ -309,7 +309,7 @@ impl Policy for CommandPolicy<'_> {
         let Args { group, terms, wait, at, .. } = self.args;
         let take_one = |left: u64| left.checked_sub(1);
         if self.shared.is_stopping()
-            || self.shared.left.fetch_update(Ordering::AcqRel, Ordering::Acquire, take_one).is_err()
+            || self.shared.left.try_update(Ordering::AcqRel, Ordering::Acquire, take_one).is_err()
         {
             return Ok(None);
         }

@@ -99,7 +99,7 @@ function readyByPriority({ topic, shares }) {
   return facts(highestFirst.map((it) => [`ready with priority ${it.partition.index}`, count(jobs(it.metrics).ready)]));
 }
 
-/** @type {import("./dom.js").Column<Job>} */
+/** @type {import("./dom.js").Column<Job & import("./api.js").Located>} */
 const ERROR_COLUMN = {
   head: "Last error", kind: "body", cell: (job) => (job.error ? el("pre", { class: "error" }, job.error) : "–"),
 };

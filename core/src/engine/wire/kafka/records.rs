@@ -42,7 +42,7 @@ fn put_headers(out: &mut Vec<u8>, message: &Message<'_>) {
     let nulls = message.nulls();
     for (index, (name, value)) in message.headers().enumerate() {
         put_sized(out, Some(name));
-        put_sized(out, Some(value).filter(|_| !nulls.has_header(index)));
+        put_sized(out, (!nulls.has_header(index)).then_some(value));
     }
 }
 
@@ -246,7 +246,7 @@ impl OpenBatch {
         put_varint(out, zigzag(delta_ms));
         put_varint(out, zigzag(delta));
         put_sized(out, message.key);
-        put_sized(out, Some(message.value).filter(|_| !message.is_null()));
+        put_sized(out, (!message.is_null()).then_some(message.value));
         put_varint(out, zigzag(header_count));
         if header_count > 0 {
             put_headers(out, message);
