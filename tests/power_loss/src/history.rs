@@ -142,7 +142,7 @@ impl History {
 /// were asked for since.
 fn allowed(steps: &[Step], position: usize) -> BTreeSet<u64> {
     let answered = steps.iter().rposition(|step| step.answered.is_some_and(|answered| answered <= position));
-    let since = answered.map_or(0, |at| at);
+    let since = answered.unwrap_or(0);
     let asked = steps[since..].iter().filter(|step| step.asked <= position).map(|step| step.committed);
     asked.chain(answered.is_none().then_some(0)).collect()
 }
