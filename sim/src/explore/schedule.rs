@@ -133,7 +133,6 @@ impl World {
     /// Lets time pass until the broker wants to be woken, or until this time.
     pub(super) fn idle_until(&mut self, end_ns: u64) -> Flow {
         let end_ns = self.machine.delayed.keys().next().map_or(end_ns, |(at_ns, _)| end_ns.min(*at_ns));
-        let end_ns = self.machine.workers.next_end_ns().map_or(end_ns, |at_ns| end_ns.min(at_ns));
         let end_ns = self.partner.as_ref().map_or(end_ns, |partner| end_ns.min(partner.next_turn_ns(self.now_ns())));
         let wake_ns = self.machine.next_wake().unwrap_or(end_ns);
         self.machine.wait(wake_ns.min(end_ns).saturating_sub(self.now_ns()));

@@ -309,6 +309,7 @@ impl World {
     pub(super) fn new_machine(&mut self) -> Machine {
         let Plan { needed, directories, ref disk, has_store, .. } = self.plan;
         let mut machine = Machine::with_config(self.machine.config.clone(), needed, directories, disk);
+        machine.workers.are_used = self.machine.workers.are_used;
         self.machines += 1;
         (machine.random, machine.mutant, machine.now) = (self.machines, self.machine.mutant, self.machine.now);
         if has_store {

@@ -456,7 +456,9 @@ impl Machine {
     /// When the process wants to be woken.
     pub(crate) fn next_wake(&self) -> Option<u64> {
         match &self.process {
-            ProcessStage::Serving { broker, .. } | ProcessStage::StandingBy(broker) => broker.next_wake(),
+            ProcessStage::Serving { broker, .. } | ProcessStage::StandingBy(broker) => {
+                broker.next_wake().into_iter().chain(self.workers.next_end_ns()).min()
+            }
             _ => None,
         }
     }
@@ -563,6 +565,11 @@ impl Machine {
         let config = Box::new(self.config.clone());
         self.events.push_back(Event::Reconfigure { config, changed_elsewhere: Vec::new(), kept_elsewhere: Vec::new() });
         self.handle_events();
+    }
+
+    /// From the next start on, other threads run the broker's computations.
+    pub fn use_workers(&mut self) {
+        self.workers.are_used = true;
     }
 
     /// The operator asks the process to stop.

@@ -42,7 +42,7 @@ impl Workers {
     }
 
     /// When the next computation ends.
-    pub(crate) fn next_end_ns(&self) -> Option<u64> {
+    pub(super) fn next_end_ns(&self) -> Option<u64> {
         self.running.keys().next().map(|(at_ns, _)| *at_ns)
     }
 }

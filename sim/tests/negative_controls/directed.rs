@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 20] = [
+pub(super) const STORIES: [(Planted, Story); 21] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -39,6 +39,7 @@ pub(super) const STORIES: [(Planted, Story); 20] = [
     (Planted::PastLostCopyWaitsMinute, a_copy_that_comes_back_just_after_an_attempt_counts_in_time),
     (Planted::AccessIgnoresDigest, |planted| a_repair_that_loses_a_deny_grants_nothing(planted, false)),
     (Planted::AccessIgnoresLostRun, |planted| a_repair_that_loses_a_deny_grants_nothing(planted, true)),
+    (Planted::ThreadSkipsChecksums, a_read_that_another_thread_verifies_ends_before_damage),
 ];
 
 #[test]
@@ -91,6 +92,23 @@ fn an_answered_config_survives_a_power_loss(planted: Option<Planted>) -> bool {
     assert_eq!(call(&mut machine, "AlterConfigs")["error"], 0);
     machine.lose_power(&mut Seeded::new(0, 0));
     starts(&mut machine) && call(&mut machine, "DescribeConfigs")["configs"][0]["value"] == "7"
+}
+
+fn a_read_that_another_thread_verifies_ends_before_damage(planted: Option<Planted>) -> bool {
+    const SEGMENT: &str = "topics/default/log/00000000000000000000.log";
+    let config = Config { planted, ballast_bytes: 0, recent_bytes: 0, ..Config::default() };
+    let mut machine = Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX));
+    machine.use_workers();
+    assert!(starts(&mut machine));
+    let client = machine.connect();
+    for value in ["first", "second", "third"] {
+        machine.ask(client, &format!("PUB DURABLE {value}\n"));
+    }
+    let disk = &mut machine.directories[0].disk;
+    let position = disk.read_file(SEGMENT).unwrap().windows(6).position(|word| word == b"second").unwrap();
+    Vandal::new(disk).flip(SEGMENT, position as u64, 1);
+    machine.ask(client, "READ 0 3\n") == "MSG 0 first\nEND 1\n"
+        && machine.ask(client, "READ 1 3\n").starts_with("ERR CORRUPT")
 }
 
 fn a_stop_waits_for_a_copy_that_is_behind(planted: Option<Planted>) -> bool {
