@@ -140,6 +140,11 @@ impl World {
                 known.may_lose_verdicts(queue, 0);
                 known.repaired_journals.insert(queue, before.end);
                 known.deliveries.values_mut().for_each(|deliveries| deliveries.answered = 0);
+                // The record of a lease is that of its delivery.
+                for (_, lease) in known.leases.iter_mut().filter(|((of, _), _)| *of == queue) {
+                    self.history.excuses.waive("P15", Excuse::LostLease, 1);
+                    lease.until_ns = 0;
+                }
             }
             DamageTarget::SettingsOfQueue => {
                 self.history.excuses.waive("P3", Excuse::DestroyedRecord, 1);

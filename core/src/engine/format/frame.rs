@@ -240,13 +240,13 @@ pub(crate) fn decoded_before(bytes: &[u8]) -> Option<Frame<'_>> {
 /// or `ShortPayload`.
 #[inline]
 pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
-    decode_with(bytes, salt, message::is_batch)
+    decode_with(bytes, Some(salt), message::is_batch)
 }
 
 /// The same for a caller that learns something from the check of a plain batch. `is_batch` must accept what
-/// [`message::is_batch`] does.
+/// [`message::is_batch`] does. `salt` is `None` for a frame whose checksum was found right before.
 #[inline]
-pub(crate) fn decode_with(bytes: &[u8], salt: Salt, is_batch: impl FnOnce(&[u8]) -> bool) -> Decoded<'_> {
+pub(crate) fn decode_with(bytes: &[u8], salt: Option<Salt>, is_batch: impl FnOnce(&[u8]) -> bool) -> Decoded<'_> {
     let Some(header) = bytes.first_chunk::<HEADER_BYTES>() else {
         return Decoded::NeedBytes(HEADER_BYTES);
     };
@@ -258,7 +258,7 @@ pub(crate) fn decode_with(bytes: &[u8], salt: Salt, is_batch: impl FnOnce(&[u8])
     };
     let checksum = u32::from_be_bytes(header[4..8].try_into().expect("four bytes"));
     let offset = u64::from_be_bytes(header[8..16].try_into().expect("eight bytes"));
-    if salt.checksum(payload.len() as u32, offset, payload) != checksum {
+    if salt.is_some_and(|salt| salt.checksum(payload.len() as u32, offset, payload) != checksum) {
         return Decoded::Invalid(Invalid::CrcMismatch);
     }
     match interpret_with(offset, payload, is_batch) {

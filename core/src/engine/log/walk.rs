@@ -91,29 +91,24 @@ impl Verified {
 
     fn check(bytes: &[u8], salt: Salt, begin: u64) -> Verified {
         let mut verified = Verified { end: begin, totals: Vec::new() };
-        while let (Decoded::Frame(frame), totals) = decode(&bytes[(verified.end - begin) as usize..], salt) {
-            verified.totals.extend(totals.map(|totals| (verified.end, totals)));
-            verified.end += frame.size() as u64;
+        loop {
+            let position = verified.end;
+            let is_batch = |batch: &[u8]| {
+                let totals = Totals::of_batch(batch);
+                verified.totals.extend(totals.map(|totals| (position, totals)));
+                totals.is_some()
+            };
+            match frame::decode_with(&bytes[(position - begin) as usize..], Some(salt), is_batch) {
+                Decoded::Frame(frame) => verified.end += frame.size() as u64,
+                Decoded::NeedBytes(_) | Decoded::Invalid(_) => return verified,
+            }
         }
-        verified
     }
 
-    fn frame_at<'a>(&self, position: u64, bytes: &'a [u8]) -> (Decoded<'a>, Option<Totals>) {
-        let found = self.totals.binary_search_by_key(&position, |(position, _)| *position);
-        let frame = frame::decoded_before(bytes).expect("it was verified");
-        (Decoded::Frame(frame), found.ok().map(|index| self.totals[index].1))
+    fn totals_at(&self, position: u64) -> Option<Totals> {
+        let index = self.totals.binary_search_by_key(&position, |(position, _)| *position).ok()?;
+        Some(self.totals[index].1)
     }
-}
-
-/// Also returns the totals of a plain batch.
-#[inline(always)]
-fn decode(bytes: &[u8], salt: Salt) -> (Decoded<'_>, Option<Totals>) {
-    let mut totals = None;
-    let is_batch = |batch: &[u8]| {
-        totals = Totals::of_batch(batch);
-        totals.is_some()
-    };
-    (frame::decode_with(bytes, salt, is_batch), totals)
 }
 
 /// Walks over the frames in `bytes`. `begin` is the position of `bytes` in the file. `visit` gets the totals of a
@@ -130,10 +125,12 @@ pub(super) fn frames(
     let walked = loop {
         let position = begin + at as u64;
         work += meter::FRAME;
-        let rest = &bytes[at..];
-        let (decoded, totals) =
-            if position < verified.end { verified.frame_at(position, rest) } else { decode(rest, salt) };
-        match decoded {
+        let (is_verified, mut totals) = (position < verified.end, None);
+        let is_batch = |batch: &[u8]| {
+            totals = if is_verified { verified.totals_at(position) } else { Totals::of_batch(batch) };
+            totals.is_some()
+        };
+        match frame::decode_with(&bytes[at..], (!is_verified).then_some(salt), is_batch) {
             Decoded::Frame(frame) => {
                 if !visit(position, frame, totals) {
                     break WalkEnd::Stopped;

@@ -16,7 +16,7 @@ request! {
         group_id: String,
         producer_id: i64,
         producer_epoch: i16,
-        generation_id: i32 [3..] = -1,
+        generation_id_or_member_epoch: i32 [3..] = -1,
         member_id: String [3..],
         group_instance_id: Option<String> [3..],
         topics: Vec<TopicRequest>,
@@ -96,7 +96,7 @@ async fn store(exchange: &Exchange, request: &TxnOffsetCommitRequest, refusals: 
     let who = MemberIdentity {
         member: request.member_id.clone(),
         instance: request.group_instance_id.clone(),
-        generation: request.generation_id,
+        generation: request.generation_id_or_member_epoch,
     };
     coordinate(exchange, command::CommitOffsets { id, producer, group, who, commits }).await.map_err(|failure| {
         match failure.code {
