@@ -6,6 +6,7 @@ use plimsoll_sim::kafka::compression::{LZ4, NONE, ZSTD};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};
 use plimsoll_tests::broker::{Broker, Connection};
+use plimsoll_tests::resp;
 use serde_json::{Value, json};
 use std::thread;
 use tempfile::tempdir;
@@ -116,5 +117,23 @@ fn large_and_small_batches_of_kafka_keep_their_order_and_a_malformed_one_is_refu
         fetched.extend(more.into_iter().map(|(_, record)| record));
     }
     assert!(fetched == sent);
+    assert!(broker.stop().success());
+}
+
+#[test]
+fn p13_large_ranges_take_turns_and_one_that_can_never_fit_is_refused() {
+    let dir = tempdir().unwrap();
+    let broker = Broker::start(dir.path(), &["--memory", "48MiB"]);
+    fill(&mut Client::connect(broker.address(), Options::default()).unwrap());
+    let range = |count: usize| {
+        resp::call(
+            &mut Connection::open(broker.address()),
+            &["XRANGE", "default", "-", "+", "COUNT", &count.to_string()],
+        )
+    };
+    // Each has 7 MB, and all clients together may take 12 MiB.
+    let read = || assert!(matches!(range(140), resp::Value::List(_, entries) if entries.len() == 140));
+    thread::scope(|scope| (0..CLIENTS).for_each(|_| drop(scope.spawn(read))));
+    assert!(matches!(range(MESSAGES), resp::Value::Line(text) if text.contains("ask for fewer with COUNT")));
     assert!(broker.stop().success());
 }

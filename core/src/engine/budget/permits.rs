@@ -18,6 +18,8 @@ const STALL_MS: u64 = 3_000;
 pub(crate) enum PermitLane {
     Unpacking,
     Replies,
+    /// For a reply that is collected from several reads. Its holder waits for those.
+    Ranges,
 }
 
 /// Who has to be woken when its permit is granted.
@@ -40,7 +42,7 @@ impl Permit {
 /// See the module.
 #[derive(Debug, Default)]
 pub(crate) struct Permits {
-    lanes: RefCell<[PermitQueue; 2]>,
+    lanes: RefCell<[PermitQueue; 3]>,
     /// See [`Permits::recount`].
     to_recount: RefCell<VecDeque<ConnectionId>>,
     /// How many entries the lanes and `to_recount` have.

@@ -679,7 +679,8 @@ pub(super) fn corrupt(log: &LogHandle, offset: u64, base: u64, position: u64, wh
     RequestError::new(
         Code::Corrupt,
         format!(
-            "offset {offset} of topic {} can't be read: {what}, segment {base}, position {position}; stop the broker and run plimsoll verify",
+            "offset {offset} of topic {} can't be read: {what}, segment {base}, position {position}; \
+             other messages are still served; at a quiet time stop the broker, and run plimsoll verify and repair",
             log.identity.name
         ),
     )

@@ -71,6 +71,8 @@ pub(crate) enum MemoryNeed {
     Query,
     /// It writes about so many bytes.
     Response(u64),
+    /// It goes on collecting a large reply, which may grow to so many bytes.
+    Range(u64),
 }
 
 /// A script's side of the exchange with its session.
@@ -83,6 +85,7 @@ struct Exchange {
     replies: RefCell<VecDeque<(u32, Result<Reply, RequestError>)>>,
     now: Cell<Now>,
     compute_room: Cell<ComputeRoom>,
+    share_of_clients: Cell<u64>,
     label: Cell<Option<PartitionLabel>>,
     bytes: Cell<u64>,
     delays_stop: Cell<bool>,
@@ -158,6 +161,11 @@ impl Client {
     /// As [`Client::pause`], and waits for its turn if many requests need memory.
     pub(crate) async fn need(&self, need: MemoryNeed, work: u64) {
         self.step(ScriptStep::Need(need, work)).await;
+    }
+
+    /// The memory that all clients may take together.
+    pub(crate) fn share_of_clients(&self) -> u64 {
+        self.0.share_of_clients.get()
     }
 
     /// What [`Client::compute`] can take before the next `await`.
@@ -257,6 +265,12 @@ impl Script {
     /// See [`Client::is_in_pair`].
     pub(crate) fn in_pair(self, is_in_pair: bool) -> Script {
         self.client.0.is_in_pair.set(is_in_pair);
+        self
+    }
+
+    /// See [`Client::share_of_clients`].
+    pub(crate) fn within(self, share_of_clients: u64) -> Script {
+        self.client.0.share_of_clients.set(share_of_clients);
         self
     }
 

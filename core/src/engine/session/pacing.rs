@@ -8,6 +8,7 @@ use crate::engine::budget::permits::{Permit, PermitLane, PermitWaiter};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::Output;
 use crate::engine::scripts::MemoryNeed;
+use alloc::boxed::Box;
 use core::mem;
 
 /// A reply of this size never needs a permit.
@@ -15,12 +16,13 @@ const SMALL_REPLY_BYTES: u64 = 8 << 10;
 /// A larger one always does.
 const LARGE_REPLY_BYTES: u64 = 128 << 10;
 
-/// A session has this from the first [`MemoryNeed`] of a script until none of its scripts can go on. So a permit is
-/// never held across a wait.
+/// A session has this from the first [`MemoryNeed`] of a script until none of its scripts can go on. So only the
+/// permit for a range is held across a wait.
 pub(super) struct Pacing {
     memory: Memory,
     connection: ConnectionId,
     permit: Option<Permit>,
+    range_permit: Option<Permit>,
     /// The next result is that of a query.
     is_querying: bool,
     /// The memory of the last such result, if it is small.
@@ -35,6 +37,7 @@ impl Pacing {
             memory: memory.clone(),
             connection,
             permit: None,
+            range_permit: None,
             is_querying: false,
             small_result_bytes: 0,
             large_result: memory.part(MemoryCategory::Caches),
@@ -43,7 +46,13 @@ impl Pacing {
 
     /// Whether no script may go on.
     pub(super) fn is_waiting(&self) -> bool {
-        self.permit.as_ref().is_some_and(|permit| !permit.is_granted())
+        self.permit.iter().chain(&self.range_permit).any(|permit| !permit.is_granted())
+    }
+
+    /// What is left of it when no script can go on.
+    pub(super) fn while_waiting(self: Box<Pacing>) -> Option<Box<Pacing>> {
+        let range_permit = Some(self.range_permit?);
+        Some(Box::new(Pacing { range_permit, ..Pacing::new(&self.memory, self.connection) }))
     }
 
     /// What counts as the memory of the session.
@@ -61,6 +70,7 @@ impl Pacing {
             MemoryNeed::Unpacking => self.pace_unpacking(),
             MemoryNeed::Query => self.is_querying = true,
             MemoryNeed::Response(bytes) => self.pace_reply(bytes),
+            MemoryNeed::Range(bytes_max) => self.pace_range(bytes_max),
         }
     }
 
@@ -87,6 +97,15 @@ impl Pacing {
     fn pace_unpacking(&mut self) {
         if self.memory.account(MemoryCategory::Clients).bytes() > self.memory.limit(MemoryCategory::Clients) / 8 {
             self.acquire(PermitLane::Unpacking, 0);
+        }
+    }
+
+    /// Those who wait can keep what they have collected. So turns begin while there is still room for two whole ranges.
+    fn pace_range(&mut self, bytes_max: u64) {
+        if self.range_permit.is_none() && self.memory.left(MemoryCategory::Clients) < 2 * bytes_max {
+            let room_bytes = bytes_max.min(self.memory.limit(MemoryCategory::Clients) / 2);
+            let waiter = PermitWaiter::Session(self.connection);
+            self.range_permit = Some(self.memory.permits().request(PermitLane::Ranges, waiter, room_bytes));
         }
     }
 

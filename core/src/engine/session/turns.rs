@@ -2,6 +2,7 @@
 
 use super::connection::Session;
 use crate::engine::api::{BrokerCommand, KafkaTopicCommand, OperationId, Request, SessionCommand};
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
@@ -136,7 +137,9 @@ impl Turn {
             Next::InForm(_, form) => session.open(Some(form.clone())),
             Next::Script(_) => {
                 if let Next::Script(script) = mem::replace(&mut self.next, Next::NeedMore) {
-                    session.open_script(script.in_pair(cx.holds_changes()));
+                    session.open_script(
+                        script.in_pair(cx.holds_changes()).within(cx.memory.limit(MemoryCategory::Clients)),
+                    );
                 }
                 return NextInput::Answered;
             }

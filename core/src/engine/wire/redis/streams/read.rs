@@ -6,6 +6,7 @@ use super::{Parsed, RunningCommand, Setup, error_of_redis, script, script_keepin
 use crate::engine::api::{AsConsumer, Awaited, Command, Item, LogDescription, LogOffsets, Messages, ReadFrom, command};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::ordered::OrderedSet;
+use crate::engine::scripts::MemoryNeed;
 use crate::engine::wire::redis::encode::Write;
 use crate::engine::wire::redis::entries::Entries;
 use alloc::format;
@@ -14,6 +15,10 @@ use core::ops::Range;
 
 /// A reply is made in memory (P13). Beyond this a range is refused, and each further stream of a read gives one message.
 const REPLY_BYTES_MAX: u64 = 32 << 20;
+/// A range of this size never waits for memory.
+const SMALL_RANGE_BYTES: u64 = 128 << 10;
+/// If all clients together may take less, a few ranges that wait would fill that.
+const SMALL_SHARE_BYTES: u64 = 4 * REPLY_BYTES_MAX;
 /// A reply that is full ends with so many streams. The next read finds the others.
 const STREAMS_WHEN_FULL: usize = 100;
 /// The most streams of a read. All clients wait while the broker looks at each (P13).
@@ -48,8 +53,19 @@ impl RunningCommand {
         max: u64,
         entries: &mut Entries,
     ) -> Result<(), RequestError> {
+        let (share, kept_before) = (self.client.share_of_clients(), self.client.keep(0));
+        let mut restart = (share < SMALL_SHARE_BYTES && entries.count() == 0).then_some(offsets.start);
         while !offsets.is_empty() && entries.count() < max {
-            if self.is_full() {
+            if self.client.keep(0) > SMALL_RANGE_BYTES {
+                // Large ranges take turns. With little memory, those that wait must hold nothing (P13).
+                if let Some(start) = restart.take() {
+                    (offsets.start, *entries) = (start, Entries::default());
+                    self.client.set_memory_usage(kept_before as usize);
+                }
+                self.client.need(MemoryNeed::Range(REPLY_BYTES_MAX), 0).await;
+            }
+            // The next read must fit too, or the client would be disconnected.
+            if self.is_full() || self.client.keep(0) > share - share / 8 {
                 let sentence =
                     format!("only {} of these messages fit into one reply; ask for fewer with COUNT", entries.count());
                 return Err(RequestError::new(Code::TooLarge, sentence));
