@@ -9,14 +9,17 @@ import subprocess
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
+from typing import TypeVar
 
 from common import free_port
 
+T = TypeVar("T")
 # The exit status of a case that can't run with this program.
 SKIPPED = 77
 
 
-def until[T](what: str, condition: Callable[[], T | None], seconds: float = 120) -> T:
+# The old librdkafka runs this file with the Python for which it was built, which may have no type parameters.
+def until(what: str, condition: Callable[[], T | None], seconds: float = 120) -> T:  # noqa: UP047
     deadline = time.monotonic() + seconds
     while not (result := condition()):
         assert time.monotonic() < deadline, f"waited {seconds} s until {what}"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import TypeVar
 
 from . import _arguments as check
 from . import _jobs as jobs
@@ -16,6 +17,7 @@ from ._position import Location, Position
 from ._protocol import Id, Message
 from ._steps import Steps
 
+Entry = TypeVar("Entry", Waiting, Pending, DoneJob)
 OFFSETS_AT_ONCE = 100
 """So many fit into the line of a request, however small the broker's limits are."""
 LETTERS_AT_ONCE = 1000
@@ -23,9 +25,8 @@ JOBS_WITH_ONE_ID = 20
 OPEN_STATES = frozenset({"scheduled", "blocked", "ready", "running", "retrying"})
 
 
-def with_ids[Entry: (Waiting, Pending, DoneJob)](
-    engine: Engine, topic: str | None, listing: Steps[list[Entry]]
-) -> Steps[list[Entry]]:
+# The clients name `Entry` in their own signatures.
+def with_ids(engine: Engine, topic: str | None, listing: Steps[list[Entry]]) -> Steps[list[Entry]]:  # noqa: UP047
     """Adds the texts of their ids to a list, unless the broker is too old or the user may not read the topic."""
     entries = yield from listing
     texts: dict[tuple[str | None, int], str] = {}
