@@ -29,7 +29,9 @@ RULES = [
     "has no priorities",
     "has the priorities 0 to",
     "each priority is a partition",
-    # They also exclude a queue with order=key, whichever comes first.
+    # They also exclude compaction, and a queue with order=key, whichever comes first.
+    "both priorities and compaction",
+    "is a priority, and there can be",
     "which priorities would break",
     "which would break order=key",
     # Only the broker knows its time zones, its cron patterns, and where a page of a list has ended.
