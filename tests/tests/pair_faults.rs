@@ -96,11 +96,19 @@ fn produce(broker: &Broker, acks: i16) -> i64 {
     wire::take(&mut received).unwrap().1.partitions().next().unwrap().int("error")
 }
 
-/// Whether it answers Kafka's Metadata, and does not close the connection.
 fn describes_cluster(broker: &Broker) -> bool {
-    let mut stream = TcpStream::connect(broker.address()).unwrap();
+    responds(broker.address(), &wire::request(wire::api("Metadata"), 4, 1, &json!({"topics": []})))
+}
+
+fn finds_coordinator(address: &str) -> bool {
+    responds(address, &wire::request(wire::api("FindCoordinator"), 4, 1, &json!({"kind": 1, "keys": ["billing"]})))
+}
+
+/// Whether it answers this request of Kafka's, and does not close the connection.
+fn responds(address: &str, request: &[u8]) -> bool {
+    let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(PATIENCE)).unwrap();
-    stream.write_all(&wire::request(wire::api("Metadata"), 4, 1, &json!({"topics": []}))).unwrap();
+    stream.write_all(request).unwrap();
     stream.read(&mut [0]).unwrap() > 0
 }
 
@@ -220,6 +228,7 @@ fn p19_a_directory_without_its_pair_leaves_kafkas_clients_to_the_other_machine_w
     assert!(!describes_cluster(&alone));
     second.wait_until_ready();
     assert!(describes_cluster(&second) && !describes_cluster(&alone));
+    assert!(finds_coordinator(second.address()) && !finds_coordinator(alone.address()));
 
     assert!(second.stop().success());
     let deadline = Instant::now() + PATIENCE;
@@ -270,4 +279,16 @@ fn p18_a_standby_sets_aside_what_a_new_or_restored_primary_lacks() {
         assert_eq!(code, 0, "{error}");
         assert_eq!(values(&first), ["one", "two", "by Kafka"]);
     }
+}
+
+#[test]
+fn p22_a_standby_that_knows_no_primary_sends_a_new_transactional_producer_to_the_other_machine() {
+    let site = Site::new();
+    let [primary, standby] = site.start(&site.path("two"));
+    assert!(finds_coordinator(&site.addresses[0]) && finds_coordinator(&site.addresses[1]));
+    drop((standby, primary));
+    fs::remove_dir_all(site.path("store")).unwrap();
+    let standby = site.launch(1, &site.path("two"));
+    standby.wait_for_line("STANDBY");
+    assert!(!finds_coordinator(&site.addresses[1]));
 }

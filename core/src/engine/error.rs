@@ -180,6 +180,8 @@ pub(crate) enum ErrorKind {
     RedisNoGroup,
     /// [`Code::OverMemory`]: the result of a query was dropped, and its script repeats it. No client gets this.
     ResultDropped,
+    /// [`Code::Starting`], but perhaps for ever. Clients must try the other machine of the pair.
+    AskPartner,
     /// A [change](crate::engine::api::change) has taken effect, and a takeover can undo it. It counts as
     /// [`Code::NoCopies`], but has a word of its own: to clients that code means that nothing was changed.
     NotReplicated,
@@ -201,6 +203,7 @@ impl ErrorKind {
             ErrorKind::TimedOut => Code::NotReserved,
             ErrorKind::NoSchedule => Code::NoGroup,
             ErrorKind::ResultDropped => Code::OverMemory,
+            ErrorKind::AskPartner => Code::Starting,
             ErrorKind::NotReplicated => Code::NoCopies,
             ErrorKind::UnknownVerb
             | ErrorKind::OtherSettings

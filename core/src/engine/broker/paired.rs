@@ -7,7 +7,7 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, PairMode, Phase};
 use crate::engine::coordinator::Coordinator;
 use crate::engine::effect::FieldValue;
-use crate::engine::error::{Code, RequestError};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::event::{LinkEvent, RelayEvent};
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
@@ -172,7 +172,7 @@ fn note_former_partner(cx: &mut Context, is_running: bool) {
 pub(super) fn leave_to_former_partner(cx: &Context, op: &Operation) -> Option<HandlerResult> {
     let deadline = op.deadline.unwrap_or(cx.now().after_ms(FIRST_PROBE_MS));
     match cx.former_partner.is_running {
-        Some(true) => Some(Err(RequestError::new(Code::Starting, FORMER_PARTNER_RUNS))),
+        Some(true) => Some(Err(RequestError::new(ErrorKind::AskPartner, FORMER_PARTNER_RUNS))),
         None if !cx.former_partner.link_addresses.is_empty() && cx.now() < deadline => Some(Ok(Outcome::Wait(Wait {
             causes: [WakeCondition::Topics].into(),
             deadline: Some(deadline),

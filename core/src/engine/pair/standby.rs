@@ -16,7 +16,7 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::copies::{ConfirmedState, Given, PairPromise, RelayChannel, ResyncError, Succession};
 use crate::engine::effect::{Effect, FieldValue, IoErrorKind};
-use crate::engine::error::{Code, RequestError};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::event::{LinkEvent, RelayEvent};
 use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::frame::LogId;
@@ -813,7 +813,8 @@ impl Standby {
         names: Option<&[Arc<str>]>,
     ) -> HandlerResult {
         let now = cx.now();
-        let unknown = || RequestError::new(Code::Starting, "this is a standby, and it does not hear the primary");
+        let unknown =
+            || RequestError::new(ErrorKind::AskPartner, "this is a standby, and it does not hear the primary");
         let may_wait = self.decision.is_none() && op.deadline.is_none_or(|deadline| now < deadline);
         let wait = |ms: u64| {
             let deadline = op.deadline.or(Some(now.after_ms(ms)));

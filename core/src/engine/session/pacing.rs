@@ -50,7 +50,7 @@ impl Pacing {
     }
 
     /// What is left of it when no script can go on.
-    pub(super) fn while_waiting(self: Box<Pacing>) -> Option<Box<Pacing>> {
+    pub(super) fn while_waiting(self) -> Option<Box<Pacing>> {
         let range_permit = Some(self.range_permit?);
         Some(Box::new(Pacing { range_permit, ..Pacing::new(&self.memory, self.connection) }))
     }

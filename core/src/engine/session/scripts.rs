@@ -184,7 +184,7 @@ impl Scripts {
         let may_begin = !is_blocked && self.operations < OPERATIONS_MAX;
         let number = self.ready.pop_front().or_else(|| self.beginning.take_if(|_| may_begin));
         let Some(number) = number.or_else(|| self.waiting.take_if(|number| is_first(*number))) else {
-            self.pacing = self.pacing.take().and_then(Pacing::while_waiting);
+            self.pacing = self.pacing.take().and_then(|pacing| pacing.while_waiting());
             return None;
         };
         let RunningScript { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");

@@ -506,6 +506,7 @@ fn cause(kind: ErrorKind) -> &'static str {
         | ErrorKind::RedisErr
         | ErrorKind::RedisNoGroup
         | ErrorKind::ResultDropped
+        | ErrorKind::AskPartner
         | ErrorKind::NotReplicated
         | ErrorKind::Kafka(_) => "other",
     }

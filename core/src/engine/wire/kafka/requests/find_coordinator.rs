@@ -3,6 +3,8 @@
 
 use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::api::Cluster;
+use crate::engine::api::command;
+use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::wire::kafka::authorized::check_acl;
 use crate::engine::wire::kafka::cluster::Endpoint;
 use crate::engine::wire::kafka::prelude::*;
@@ -48,10 +50,15 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let denied =
         if request.key_type == GROUP { GROUP_AUTHORIZATION_FAILED } else { TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
     let cluster = match request.key_type {
-        GROUP | TRANSACTION => exchange.cluster(Some(Vec::new())).await.map_err(|failure| match failure.code {
-            TOPIC_AUTHORIZATION_FAILED => Failure { code: denied, ..failure },
-            _ => Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure },
-        }),
+        GROUP | TRANSACTION => {
+            match exchange.call(command::DescribeCluster { topics: Some(Vec::new()) }, of_error).await {
+                Ok(cluster) => Ok(cluster),
+                // After any response librdkafka would ask this broker again, and never connect to the other one.
+                Err(Failure { code: NETWORK_EXCEPTION, .. }) => return None,
+                Err(failure) if failure.code == TOPIC_AUTHORIZATION_FAILED => Err(Failure { code: denied, ..failure }),
+                Err(failure) => Err(Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure }),
+            }
+        }
         _ => Err(Failure::new(INVALID_REQUEST, "the key must be the id of a group or a transactional id")),
     };
     let resource = if request.key_type == GROUP { Resource::Group } else { Resource::TransactionalId };
@@ -75,6 +82,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         exchange.response.write(&Coordinator { key, node_id, host, port, error_code, error_message });
     }
     Some(())
+}
+
+fn of_error(error: RequestError) -> Failure {
+    if error.kind == ErrorKind::AskPartner { Failure::new(NETWORK_EXCEPTION, "") } else { Failure::of_topic(error) }
 }
 
 async fn find<'a>(
