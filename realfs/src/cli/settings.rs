@@ -73,7 +73,7 @@ fn defaults() -> ProcessOptions {
         tls_client_authorities: None,
         http: HttpAddress::default(),
         log: LogFormat::Text,
-        disk_threads: 4,
+        disk_threads: 16,
         config: Default::default(),
     })
 }
