@@ -45,6 +45,8 @@ fn p13_clients_that_never_read_take_no_more_than_their_share() {
     assert!(left.len() < greedy.len() && !left.is_empty(), "{} are connected", left.len());
     assert!(taken <= OF_CLIENTS, "{taken} bytes");
     assert!(!reports(&h, "CLIENT_OVER_MEMORY").is_empty());
+    let evicted = format!(" evicted_clients_total={} ", greedy.len() - left.len());
+    assert!(h.ask(quiet, b"METRICS\n").contains(&evicted));
     // What a client has taken is free again.
     left.iter().for_each(|client| h.set_taking(*client, true));
     for client in left {

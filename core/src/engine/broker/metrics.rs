@@ -137,7 +137,7 @@ fn histogram(histogram: &Histogram) -> Value {
     Value::Histogram(Box::new(histogram.clone()))
 }
 
-fn broker_rows<'a>() -> [MetricRow<OfBroker<'a>>; 25] {
+fn broker_rows<'a>() -> [MetricRow<OfBroker<'a>>; 26] {
     [
         row("connections", Gauge, "Clients that are connected", |of| number(of.connections)),
         row("connections_total", Counter, "Clients that have connected", |of| number(of.connections_total)),
@@ -172,6 +172,9 @@ fn broker_rows<'a>() -> [MetricRow<OfBroker<'a>>; 25] {
             "Producers and text ids that a partition has forgotten because memory was short",
             |of| number(of.cx.statistics.forgotten_producers),
         ),
+        row("evicted_clients_total", Counter, "Clients that were disconnected because memory was short", |of| {
+            number(of.cx.statistics.evicted_clients)
+        }),
         row("start_seconds", Gauge, "How long the last start took", |of| Value::Number(Decimal::ns(of.start.took_ns))),
         row("start_topics", Gauge, "Topics that the last start has found", |of| number(of.start.topics)),
         row("start_read_bytes", Gauge, "Bytes that the last start has read", |of| number(of.start.bytes_read)),
