@@ -115,6 +115,31 @@ fn silent_connections_are_closed_after(loss: fn(&mut Kafka)) {
     assert!(k.h.is_connected(k.client));
 }
 
+#[test]
+fn p22_that_goes_on_after_the_timeout_of_the_transaction_until_its_producer_is_back_or_minutes_have_passed() {
+    let is_silent_connection_closed = |k: &mut Kafka| {
+        connect_as(k, "librdkafka");
+        k.h.advance_ms(2000);
+        !k.h.is_connected(k.client)
+    };
+    for comes_back in [true, false] {
+        let mut k = broker();
+        let producer = k.txn_init("x");
+        assert_eq!(error_in(&k.call("AddOffsetsToTxn", producer.add_offsets("g"))), 0);
+        k.restart();
+        k.h.advance_ms(61_000);
+        assert_eq!(reports(&k.h, "TRANSACTION_ABORTED").len(), 1);
+        assert!(is_silent_connection_closed(&mut k));
+        if comes_back {
+            connect_as(&mut k, "librdkafka");
+            assert_ne!(error_in(&k.call("TxnOffsetCommit", producer.commit_offset("g", T, 0))), 0);
+        } else {
+            k.h.advance_ms(300_000);
+        }
+        assert!(!is_silent_connection_closed(&mut k));
+    }
+}
+
 // ---- producing ----
 
 #[test]

@@ -35,6 +35,7 @@ use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::transactional_id::TransactionParts;
 use crate::engine::log::LogHandle;
 use crate::engine::operation::{HandlerResult, LastBatchId, Outcome, WakeCondition};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
@@ -58,6 +59,9 @@ pub(super) struct Transactions {
     timer: Option<Instant>,
     /// The timer could not store an abort.
     waits_for_room: bool,
+    /// The ids whose transaction from an earlier process has timed out without the offsets that it had announced, and
+    /// until when their producers may still come (see `awaits_offsets`).
+    overdue_offsets: OrderedMap<Arc<str>, Instant>,
     committed: u64,
     aborted: u64,
     timed_out: u64,
@@ -81,6 +85,7 @@ impl Transactions {
             last_break: 0,
             timer: None,
             waits_for_room: false,
+            overdue_offsets: OrderedMap::new(),
             committed: 0,
             aborted: 0,
             timed_out: 0,

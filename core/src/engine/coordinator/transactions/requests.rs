@@ -46,6 +46,9 @@ impl Coordinator {
         if !matches!(command, TransactionCommand::AuthorizeId) {
             self.check_loaded(cx, storage.partitions)?;
         }
+        if matches!(command, TransactionCommand::Init { .. } | TransactionCommand::CommitOffsets { .. }) {
+            self.transactions.overdue_offsets.remove(id);
+        }
         let is_changing = self.transactions.ids.get(id).is_some_and(|entry| entry.change.is_some());
         let call = &mut IdRequest { cx, storage, op, id };
         match command {

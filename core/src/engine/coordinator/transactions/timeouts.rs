@@ -20,6 +20,13 @@ use alloc::vec::Vec;
 const IDS_MAX: usize = 256;
 /// The time until the next of them, and until the next attempt while a log has no room.
 const PAUSE_MS: u64 = 50;
+/// A producer leaves a frozen primary only after its `socket.timeout.ms`, which librdkafka limits to this. By default
+/// that is as long as the timeout of its transaction.
+const OVERDUE_OFFSETS_MS: u64 = 300_000;
+
+fn lacks_offsets(entry: &IdEntry) -> bool {
+    entry.state.is_open() && entry.state.parts.groups.values().any(|offsets| offsets.is_empty())
+}
 
 impl Transactions {
     /// Sets the timer for the next thing to do.
@@ -62,14 +69,14 @@ impl Coordinator {
         suspect: &SuspectedProducer,
         is_connected: impl Fn(ConnectionId) -> bool,
     ) -> bool {
-        let ids = &self.transactions.ids;
-        let lacks_offsets = |entry: &IdEntry| {
-            entry.state.is_open() && entry.state.parts.groups.values().any(|offsets| offsets.is_empty())
-        };
+        let Transactions { ids, overdue_offsets, .. } = &self.transactions;
         match suspect {
             SuspectedProducer::Named(id) => ids.entries.get(id).is_some_and(|entry| lacks_offsets(entry)),
             SuspectedProducer::Unnamed => {
-                cx.io.spend(ids.unfinished.len() as u64 * meter::REQUEST);
+                cx.io.spend((ids.unfinished.len() + overdue_offsets.len()) as u64 * meter::REQUEST);
+                if overdue_offsets.values().any(|until| cx.now() < *until) {
+                    return true;
+                }
                 let mut unfinished = ids.unfinished.iter().map(|id| &ids.entries[id]);
                 unfinished.any(|entry| lacks_offsets(entry) && !entry.delays.coordinator().is_some_and(&is_connected))
             }
@@ -82,6 +89,7 @@ impl Coordinator {
         }
         // The timer still counts as set, so that nothing sets it for this moment again.
         self.check_markers(cx, storage.partitions);
+        self.transactions.overdue_offsets.retain(|_, until| cx.now() < *until);
         let due = self.transactions.ids.deadlines.iter().take_while(|(at, _)| *at <= cx.now()).take(IDS_MAX);
         for id in due.map(|(_, id)| id.clone()).collect::<Vec<_>>() {
             let entry = &self.transactions.ids.entries[&id];
@@ -90,6 +98,9 @@ impl Coordinator {
             } else {
                 AbortReason::Timeout
             };
+            if lacks_offsets(entry) && entry.delays.coordinator().is_none() {
+                self.transactions.overdue_offsets.insert(id.clone(), cx.now().after_ms(OVERDUE_OFFSETS_MS));
+            }
             if self.fence(cx, storage, &id, reason, None).is_err() {
                 self.transactions.waits_for_room = true;
                 break;
