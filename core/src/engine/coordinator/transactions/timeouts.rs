@@ -20,8 +20,8 @@ use alloc::vec::Vec;
 const IDS_MAX: usize = 256;
 /// The time until the next of them, and until the next attempt while a log has no room.
 const PAUSE_MS: u64 = 50;
-/// A producer leaves a frozen primary only after its `socket.timeout.ms`, which librdkafka limits to this. By default
-/// that is as long as the timeout of its transaction.
+/// The longest `socket.timeout.ms` that librdkafka allows. A producer leaves a frozen primary only after that timeout,
+/// so even with the defaults its transaction has been aborted when it reaches the new one.
 const OVERDUE_OFFSETS_MS: u64 = 300_000;
 
 fn lacks_offsets(entry: &IdEntry) -> bool {
@@ -62,7 +62,7 @@ impl Coordinator {
         self.transactions.set_timer(cx);
     }
 
-    /// Whether a transaction that may be this producer's lacks the offsets that were announced.
+    /// Whether a transaction that may be this producer's lacks the announced offsets, or has timed out without them.
     pub(crate) fn awaits_offsets(
         &self,
         cx: &Context,
