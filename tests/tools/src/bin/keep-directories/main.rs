@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 
 /// Requests whose replies are the same before and after the end of the broker. The ids of removed messages are still
 /// known (P16).
-const LASTING: [&str; 39] = [
+const LASTING: [&str; 44] = [
     "READ 0 100 META",
     "SETTINGS @orders",
     "READ @orders 0 100 META",
@@ -60,6 +60,11 @@ const LASTING: [&str; 39] = [
     "WAITING @labels#0 print due",
     "READ @labels.dead 0 10 META",
     "FAILED @labels#1 print 0 10",
+    "SETTINGS @urgent",
+    "CONFIGURE @urgent#1 call",
+    "READ @urgent#1 0 100 META",
+    "READ @urgent#0 0 100 META",
+    "SCHEDULES @urgent",
 ];
 /// Requests whose replies change with the end of the broker: leases end, and written messages become durable.
 const CHANGED: [&str; 4] = ["QUEUES @jobs", "PENDING @jobs laundry", "READ @telemetry 0 100 META", "TOPICS"];
@@ -108,7 +113,9 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
         Setup::Copies | Setup::LeftBehind | Setup::Healing => (3, vec!["--copy", DISKS[1], "--copy", DISKS[2]]),
         Setup::Store => (1, vec!["--copy", &store]),
         Setup::TakenOver => (2, vec!["--copy", &store]),
-        Setup::Pair => (2, vec!["--pair", &store]),
+        // A kill leaves a relay log behind.
+        Setup::Pair if is_killed => (2, vec!["--pair", &store, "--replicate=direct"]),
+        Setup::Pair => (2, vec!["--pair", &store, "--replicate=store"]),
     };
     let disk = |n: usize| root.join(DISKS[n]).parent().expect("a disk").to_owned();
     fs::create_dir(&root).expect("a folder");
@@ -190,6 +197,7 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
     }
     write_mails(&mut client);
     write_reports(&mut client);
+    write_urgent(&mut client);
     write_transaction(&mut client);
     let before = answers(&mut client, &lasting);
     if setup != Setup::Single {
@@ -227,6 +235,11 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
         "queue-resets",
         "kafka-configs",
         "compact-max-lag-ms",
+        "id-texts",
+        "schedules",
+        "priorities",
+        "queue-concurrency",
+        "queue-rate",
     ];
     for feature in features {
         assert!(directory.contains(&format!("\"{feature}\"")), "the feature {feature} is not listed");
@@ -369,6 +382,16 @@ fn write_reports(client: &mut Connection) {
     say(client, "RESERVE @reports render 1 10000 default\nREJECT @reports render 0 reason=no%20template");
     wait_for(client, "FAILED @reports render 0 10", "broken");
     say(client, "PUBN @reports DURABLE 6 at=4000000000000\nyearly\nPROMOTE @reports render 1");
+}
+
+/// A topic with priorities, a queue with limits, a job whose worker keeps its lease, and a schedule that has run.
+fn write_urgent(client: &mut Connection) {
+    say(client, "CREATE @urgent priorities=2\nOPEN @urgent#0 call start concurrency=3 rate=100 rate-period-ms=1000");
+    say(client, "OPEN @urgent#1 call start concurrency=3 rate=100 rate-period-ms=1000");
+    say(client, "PUBN @urgent DURABLE 4 id=call-1 priority=1\nfire");
+    say(client, "WORKER name=caller token=17\nRESERVE @urgent#1 call 1 10000 3600000\nWORKER");
+    say(client, "SCHEDULE @urgent yearly set cron=0%209%201%201%20* zone=Europe/Berlin overlap=skip key=k value=review");
+    say(client, "SCHEDULE @urgent yearly run\nSCHEDULE @urgent yearly pause");
 }
 
 /// It comes last, so that only the commit log has forced its message and its acknowledgement.
