@@ -1,7 +1,8 @@
 //! Each run of a schedule is published, and none twice (P27). The clock begins at 2023-11-14T22:13:20Z.
 
-use crate::common::{plain, reports};
+use crate::common::{fail_while, is_log_write, plain, reports};
 use crate::kafka_client::Kafka;
+use plimsoll_core::effect::{Effect, IoErrorKind};
 
 const MINUTE: u64 = 60_000;
 const HOUR: u64 = 60 * MINUTE;
@@ -143,4 +144,25 @@ fn a_schedule_that_could_never_run_is_refused() {
         k.expect(&request, reply);
     }
     k.expect("SCHEDULES", "SCHEDULE topic=t name=s cron=*%20*%20*%20*%20* …END 1");
+}
+
+#[test]
+fn p22_a_change_without_room_on_the_disk_is_answered_and_stored_later() {
+    let mut k = with_schedule("* * * * *", "");
+    let is_full = fail_while(&mut k.h, IoErrorKind::NoSpace, is_log_write_of_schedules);
+    for request in ["pause", "pause", "delete", "delete"] {
+        let client = k.h.connect();
+        k.h.send(client, format!("SCHEDULE @t s {request}\n").as_bytes());
+        k.h.advance_ms(2000);
+        let reply = k.h.replies(client);
+        assert!(reply.starts_with("ERR DISK_FULL "), "{request}: {reply:?}");
+    }
+    is_full.set(false);
+    k.h.advance_ms(2000);
+    k.restart();
+    k.expect("SCHEDULES", "END 0");
+}
+
+fn is_log_write_of_schedules(effect: &Effect, path: &str) -> bool {
+    is_log_write(effect, path) && path.contains(".schedules")
 }

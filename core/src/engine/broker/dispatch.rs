@@ -92,6 +92,7 @@ impl Broker {
                 maintenance.disk_full(cx, partitions, &error);
                 if let Some(key) = log {
                     self.in_partition(key.partition, |partition, cx| partition.progress(cx, key, LogProgress::ROOM));
+                    self.scheduling().refuse_unstored_changes(key);
                 }
             }
             Notice::TopicsChanged => self.topics_changed(),

@@ -4,7 +4,7 @@ use super::commit::{MarkWaiter, PendingReply};
 use super::index::IndexEntries;
 use super::retention::{self, RetentionStep};
 use super::{LogHandle, Roll, SlotRole, anchor, clean, dedup, roll, sidecar};
-use crate::engine::api::{Level, Reply, not_replicated};
+use crate::engine::api::{Level, OperationId, Reply, not_replicated};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
@@ -60,6 +60,14 @@ impl LogProgress {
 }
 
 impl LogHandle {
+    /// If a write has found the disk full and the broker has no more space to give back, removes and returns the
+    /// operations that wait for a force. Their messages stay queued (P11).
+    pub(crate) fn take_waiters_without_room(&self) -> Option<Vec<OperationId>> {
+        let has_no_room = self.borrow().commit.write_blocked() && !self.borrow().expects_space();
+        let waiters = core::iter::from_fn(|| self.pop_waiter(Level::Durable, Offset(u64::MAX)));
+        has_no_room.then(|| waiters.map(|waiter| waiter.ticket).collect())
+    }
+
     /// Keeps the messages that the transaction at this offset has held back, for a short time (`retention.rs`).
     pub(crate) fn begin_reprieve(&self, cx: &mut Context, first: u64) {
         let log = &mut *self.borrow_mut();

@@ -8,9 +8,11 @@ use crate::engine::broker::capacity;
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::commit_log::NotBegun;
+use crate::engine::context::notice::Notice;
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::layout::SCHEDULES;
 use crate::engine::format::schedule::{Schedule, ScheduleDefinition, ScheduleKey};
+use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::commit::PendingReply;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
@@ -24,6 +26,9 @@ use alloc::vec::Vec;
 const SCHEDULES_MAX: usize = 100_000;
 /// The job stays in memory, and each run stores it twice.
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
+
+const NOT_STORED: &str = "a change of the schedules has taken effect, but the disk has no room for it, so a restart \
+                          would undo it; make room, and repeat the request";
 
 impl From<RequestError> for NotBegun {
     fn from(error: RequestError) -> NotBegun {
@@ -58,6 +63,18 @@ impl Scheduling<'_> {
             NotBegun::Wait(cause) => Ok(Outcome::wait([cause])),
             NotBegun::OverTotal(log, over) => capacity::make_room_for_publish(self.cx, self.partitions, &log, &over),
         })
+    }
+
+    /// Called when a step of this log has found the disk full. Without reserved space a change learns that only from
+    /// its write, and nobody knows when there is room again. So its client is told, and does not wait (P22).
+    pub(in crate::engine::broker) fn refuse_unstored_changes(&mut self, key: LogKey) {
+        let log = self.partitions.named(SCHEDULES).map(|partition| partition.log()).filter(|log| log.key() == key);
+        let Some(waiting) = log.and_then(LogHandle::take_waiters_without_room) else { return };
+        let error = RequestError::new(Code::DiskFull, NOT_STORED);
+        for operation in waiting {
+            self.cx.outbox.refuse(operation, error.clone());
+        }
+        self.cx.notify(Notice::RefuseWaiters(WakeCondition::Durable(key.partition), error));
     }
 
     /// A client that repeats a deletion takes this error for success, so it waits until that is durable.
