@@ -7,5 +7,4 @@ mod offline;
 mod offline_commit_log;
 mod offline_compressed;
 mod offline_kafka_txn;
-mod released;
 mod serve;
