@@ -6,8 +6,8 @@
 use crate::clock::{MERGE_INTERVAL, WriterClock};
 use crate::content::Ledger;
 use crate::errors::{RequestError, emptied, fenced, from_database, from_store, other};
-use crate::inventory::{CLAIMS, Inventory, admin, clear_debris, mark_incomplete};
-use crate::objects::{Backend, Gate};
+use crate::inventory::{Inventory, admin, clear_debris, mark_incomplete};
+use crate::objects::{Backend, CLAIMS, Gate};
 use crate::place::StoreLocation;
 use crate::probe::require_conditional_puts;
 use crate::verify::find_damage;

@@ -10,8 +10,8 @@
 //! - after a file was removed, before its objects are: objects of a file that does not exist. The next claim removes them.
 
 use crate::errors::from_store;
-use crate::inventory::CONTENT;
 use crate::keys::number;
+use crate::objects::CONTENT;
 use crate::place::StoreLocation;
 use bytes::Bytes;
 use futures::TryStreamExt;

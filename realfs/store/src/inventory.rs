@@ -1,7 +1,7 @@
 //! Whether a store has all objects of its database. SlateDB assumes that none is ever lost: it would serve an older state, and go on writing.
 
 use crate::errors::{RequestError, changes_too_fast, other};
-use crate::objects::{MANIFESTS, WAL, number_of};
+use crate::objects::{CONTENT, DIRS, MANIFESTS, TABLES, WAL, number_of};
 use crate::place::StoreLocation;
 use futures::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
@@ -10,13 +10,8 @@ use slatedb::admin::Admin;
 use slatedb::{PathResolver, VersionedManifest};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) const CLAIMS: &str = "claims";
-pub(crate) const CONTENT: &str = "content";
-const TABLES: &str = "compacted";
 /// A broker puts this when it misses objects whose absence nobody else can see, such as the end of the log.
 pub(crate) const INCOMPLETE: &str = "incomplete";
-/// Everything that a store has, in the order in which it is cleared.
-const DIRS: [&str; 7] = [CLAIMS, MANIFESTS, WAL, TABLES, "compactions", "gc", CONTENT];
 /// How often an inventory is repeated because the database has changed meanwhile.
 pub(crate) const ATTEMPTS: usize = 5;
 

@@ -21,6 +21,7 @@ mod monitor;
 mod objects;
 mod pace;
 mod place;
+mod private;
 mod probe;
 mod reading;
 mod released;

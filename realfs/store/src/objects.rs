@@ -19,9 +19,14 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::SetOnce;
 
-/// The directories of SlateDB for its write-ahead log and its manifests.
+/// The directories of SlateDB for its write-ahead log, its manifests and its tables.
 pub(crate) const WAL: &str = "wal";
 pub(crate) const MANIFESTS: &str = "manifest";
+pub(crate) const TABLES: &str = "compacted";
+pub(crate) const CLAIMS: &str = "claims";
+pub(crate) const CONTENT: &str = "content";
+/// Everything that a store has, in the order in which it is cleared.
+pub(crate) const DIRS: [&str; 7] = [CLAIMS, MANIFESTS, WAL, TABLES, "compactions", "gc", CONTENT];
 
 const CONFLICT_RETRIES: u32 = 6;
 const CONFLICT_PAUSE: Duration = Duration::from_millis(25);

@@ -2,8 +2,8 @@
 
 use crate::host::{Host, RealHost};
 use crate::objects::{Backend, Objects};
+use crate::private::PrivateDirectory;
 use slatedb::object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
-use slatedb::object_store::local::LocalFileSystem;
 use slatedb::object_store::path::Path;
 use slatedb::object_store::{ClientConfigKey, RetryConfig};
 use std::sync::Arc;
@@ -48,11 +48,10 @@ pub(crate) fn parse(address: &str) -> Result<StoreLocation, String> {
     };
     let (scheme, rest) = address.split_once("://").ok_or_else(|| wrong("it has no ://"))?;
     let (host, prefix) = rest.split_once('/').unwrap_or((rest, ""));
+    let is_named = !prefix.is_empty();
+    let prefix = Path::parse(prefix.trim_end_matches('/')).map_err(|error| wrong(&error.to_string()))?;
     let objects = match scheme {
-        "file" if host.is_empty() && !prefix.is_empty() => {
-            // What is answered as stored must survive a power loss of the machine that has the directory.
-            Objects::of_directory(Arc::new(LocalFileSystem::new().with_fsync(true)))
-        }
+        "file" if host.is_empty() && is_named => Objects::of_directory(Arc::new(PrivateDirectory::new(&prefix))),
         "file" => return Err(wrong("a directory begins with file:///")),
         "s3" if !host.is_empty() => {
             use_ring();
@@ -62,7 +61,6 @@ pub(crate) fn parse(address: &str) -> Result<StoreLocation, String> {
         "s3" => return Err(wrong("it names no bucket")),
         _ => return Err(wrong("this kind is not known")),
     };
-    let prefix = Path::parse(prefix.trim_end_matches('/')).map_err(|error| wrong(&error.to_string()))?;
     Ok(StoreLocation { address: address.to_owned(), objects: Arc::new(objects), prefix, host: Arc::new(RealHost) })
 }
 

@@ -2,8 +2,8 @@
 //! effect after their sender has given up.
 
 use super::world::{Defect, Dice, World};
-use crate::inventory::{CLAIMS, INCOMPLETE};
-use crate::objects::{WAL, is_in};
+use crate::inventory::INCOMPLETE;
+use crate::objects::{CLAIMS, WAL, is_in};
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
