@@ -164,4 +164,4 @@ groups:
         expr: (plimsoll_setup_certificate_end_timestamp_seconds > 0) - time() < 14 * 86400
         annotations:
           summary: The certificate of {{ $labels.instance }} expires within two weeks.
-          action: Renew it, and send the broker SIGHUP.
+          action: Renew the file of --tls-cert. If that is done, look for CONFIG_REFUSED in the broker's output.

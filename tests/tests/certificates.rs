@@ -1,5 +1,7 @@
 //! TLS with certificates from openssl: a mistake in the set-up is named, and a removed CA ends its connections.
 
+mod https;
+
 use crate::system_calls::Fault;
 use plimsoll_client::tls::Tls;
 use plimsoll_client::{Client, Code, Options};

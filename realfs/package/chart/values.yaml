@@ -31,8 +31,15 @@ volume:
   # By default the cluster's.
   storageClass: ""
 
-# Add the web page and the HTTP API to the service. They have no TLS.
+# Add the web page and the HTTP API to the service, and let clients reach them. With a secret they use HTTPS.
 exposeHttp: false
+
+# Whom the NetworkPolicy lets in. Each is a list of its peers, such as - podSelector: { matchLabels: { app: shop } }
+allowFrom:
+  # Port 7717, and with exposeHttp 7718. Empty: everybody.
+  clients: []
+  # Port 7718, for Prometheus. Empty: nobody.
+  monitoring: []
 
 # The broker takes half of a memory limit as its --memory.
 resources: {}

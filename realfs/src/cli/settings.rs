@@ -246,7 +246,8 @@ fn of_process() -> [Setting; 24] {
         ),
         path(
             "tls-cert",
-            "File with the certificate for TLS (PEM). Then every TCP connection is encrypted. Read again at SIGHUP",
+            "File with the certificate for TLS (PEM). Then every TCP connection is encrypted, except HTTP on \
+             loopback. Read again when it changes",
             |options| &mut options.tls_certificate,
             |options| &options.tls_certificate,
         ),
@@ -288,8 +289,8 @@ fn of_process() -> [Setting; 24] {
         text(
             "http",
             "off|ADDR",
-            "Address of the web page, and of /metrics, /healthz, /readyz and /status.json for monitoring. Whoever can reach it \
-             can use the broker",
+            "Address of the web page, and of /metrics, /healthz, /readyz and /status.json for monitoring. An address that \
+             other machines can reach needs --users and --tls-cert, and serves HTTPS",
             |options| options.http.text().unwrap_or("off").to_owned(),
             |options, text| {
                 options.http = match text {

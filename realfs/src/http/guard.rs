@@ -4,30 +4,31 @@
 //! - **A request from another site.** A POST must have JSON. A browser asks before it sends that, or another method that changes
 //!   something, to another site, and is not answered. `Origin` must name this page, or be in `--http-allow-origin`.
 //! - **Another site whose name leads here** (DNS rebinding). For the browser, that site and this page are then the same. But
-//!   the request names that site. So the page is served only under an address, `localhost`, or a name in `--http` or
-//!   `--http-allow-host`.
+//!   the request names that site. So the page is served only under an address, `localhost`, or a name in `--http`,
+//!   `--http-allow-host` or the certificate of the connection.
 //!
 //! Monitoring may use any name: `/metrics`, `/healthz` and `/readyz` hold no messages and change nothing.
 
 use super::answer::Refusal;
-use super::{Allowed, cors};
+use super::{Allowed, cors, tls};
 use hyper::header::{self, HeaderName};
 use hyper::http::request::Parts;
 use hyper::{Method, StatusCode};
+use rustls::pki_types::CertificateDer;
 use std::net::IpAddr;
 
 /// Addresses that can be asked for by any name.
 const FOR_MONITORING: [&str; 3] = ["/metrics", "/healthz", "/readyz"];
 
-/// Refuses a request that may come from a script of another site.
-pub(super) fn check(head: &Parts, allowed: &Allowed) -> Result<(), Refusal> {
+/// Refuses a request that may come from a script of another site. `certificate`: the broker's, with HTTPS.
+pub(super) fn check(head: &Parts, allowed: &Allowed, certificate: Option<&CertificateDer<'_>>) -> Result<(), Refusal> {
     let forbidden = |sentence: &str| Err(Refusal::new(StatusCode::FORBIDDEN, sentence));
     let text = |name: HeaderName| head.headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     if head.method == Method::GET && FOR_MONITORING.contains(&head.uri.path()) {
         return Ok(());
     }
     let host = text(header::HOST).unwrap_or_default();
-    if !is_own(host, allowed) {
+    if !is_own(host, allowed, certificate) {
         return forbidden(&format!(
             "the host {host:?} is not allowed; use an address or localhost, or start the broker with --http-allow-host NAME"
         ));
@@ -52,7 +53,7 @@ pub(super) fn is_json(head: &Parts) -> bool {
 }
 
 /// Whether no other site can have this `host`, which may have a port behind it.
-fn is_own(host: &str, allowed: &Allowed) -> bool {
+fn is_own(host: &str, allowed: &Allowed, certificate: Option<&CertificateDer<'_>>) -> bool {
     let host = match host.rsplit_once(':') {
         Some((host, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => host,
         _ => host,
@@ -61,6 +62,7 @@ fn is_own(host: &str, allowed: &Allowed) -> bool {
     address.parse::<IpAddr>().is_ok()
         || host.eq_ignore_ascii_case("localhost")
         || allowed.hosts.iter().any(|name| host.eq_ignore_ascii_case(name))
+        || certificate.is_some_and(|certificate| tls::is_valid_for(certificate, host))
 }
 
 #[cfg(test)]
@@ -75,7 +77,7 @@ mod tests {
         }
         let head = request.body(()).expect("a request").into_parts().0;
         let allowed = Allowed { hosts: vec!["broker.example".into()], origins: Vec::new() };
-        check(&head, &allowed).is_ok() && (method != "POST" || is_json(&head))
+        check(&head, &allowed, None).is_ok() && (method != "POST" || is_json(&head))
     }
 
     #[test]

@@ -6,6 +6,7 @@
 //! | file | what it does |
 //! |---|---|
 //! | `server.rs` | connections, and their limits |
+//! | `tls.rs` | HTTPS, for an address that other machines reach |
 //! | `guard.rs` | keeps scripts of other web sites out |
 //! | `allowed.rs`, `cors.rs` | the hosts and origins that are let in |
 //! | `routes.rs` | the router of a broker, and the routes of the page and of monitoring |
@@ -54,12 +55,13 @@ mod search;
 mod server;
 mod standby;
 mod status;
+mod tls;
 mod topics;
 
 pub(crate) use allowed::Allowed;
 pub(crate) use standby::{StandbyState, StandbyStatus};
 
-use crate::server::{Connector, HttpAddress, LogFormat};
+use crate::server::{Connector, HttpAddress, LogFormat, ServerTls};
 use access::Access;
 use history::History;
 use measures::Measures;
@@ -69,7 +71,7 @@ use std::io;
 use std::net::TcpListener;
 use std::path::PathBuf;
 use std::thread::JoinHandle;
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{Semaphore, oneshot, watch};
 
 /// What every request needs.
 struct Gateway {
@@ -91,6 +93,8 @@ pub(crate) struct Options<'a> {
     pub(crate) connections_max: usize,
     pub(crate) data: PathBuf,
     pub(crate) log: LogFormat,
+    /// `None`: plain HTTP.
+    pub(crate) tls: Option<watch::Receiver<ServerTls>>,
 }
 
 /// Listens for web browsers. `None`: there is no page, because it is off, or because another process has the default port.
@@ -114,8 +118,8 @@ pub(crate) fn listen(address: &HttpAddress, log: LogFormat) -> io::Result<Option
 /// # Errors
 /// The process has no descriptor or no thread left.
 pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Connector) -> io::Result<()> {
-    let Options { address, allowed, connections_max, data, log } = options;
-    announce(&listener, log)?;
+    let Options { address, allowed, connections_max, data, log, tls } = options;
+    announce(&listener, tls.is_some(), log)?;
     let allowed = with_own_name(allowed, address);
     let access = Access::new(connector);
     let history = History::start(access.clone(), data.clone())?;
@@ -124,7 +128,7 @@ pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Conn
     let room = api::Room::default();
     let page_turns = Semaphore::new(server::ANSWERS_MAX);
     let router = routes::router(Gateway { access, measures, history, log, pool, page_turns, room, followers });
-    let site = Site { router, allowed, connections_max, log: Some(log) };
+    let site = Site { router, allowed, connections_max, log: Some(log), tls };
     server::start(listener, site, std::future::pending::<()>()).map(drop)
 }
 
@@ -133,10 +137,10 @@ pub(crate) struct StandbyServer(Option<(oneshot::Sender<()>, JoinHandle<()>)>);
 
 impl StandbyServer {
     pub(crate) fn start(listener: &TcpListener, options: Options<'_>, status: StandbyStatus) -> io::Result<Self> {
-        let Options { address, allowed, connections_max, data, log } = options;
-        announce(listener, log)?;
+        let Options { address, allowed, connections_max, data, log, tls } = options;
+        announce(listener, tls.is_some(), log)?;
         let allowed = with_own_name(allowed, address);
-        let site = Site { router: standby::router(status, data), allowed, connections_max, log: None };
+        let site = Site { router: standby::router(status, data), allowed, connections_max, log: None, tls };
         let (running, end) = oneshot::channel();
         Ok(StandbyServer(Some((running, server::start(listener.try_clone()?, site, end)?))))
     }
@@ -152,8 +156,9 @@ impl Drop for StandbyServer {
 }
 
 /// Prints where the page is.
-fn announce(listener: &TcpListener, log: LogFormat) -> io::Result<()> {
-    let page = format!("http://{}/", listener.local_addr()?);
+fn announce(listener: &TcpListener, has_tls: bool, log: LogFormat) -> io::Result<()> {
+    let scheme = if has_tls { "https" } else { "http" };
+    let page = format!("{scheme}://{}/", listener.local_addr()?);
     process::started();
     log.print(&Report { name: "PAGE", fields: vec![("address", FieldValue::Text(page))] });
     Ok(())

@@ -2,8 +2,8 @@
 
 use super::answer::{Answer, CompleteRequest, EVENTS, Refusal, ask_to_sign_in};
 use super::caller::Caller;
-use super::{Allowed, cors, guard};
-use crate::server::LogFormat;
+use super::{Allowed, cors, guard, tls};
+use crate::server::{LogFormat, ServerTls};
 use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
@@ -16,6 +16,7 @@ use hyper::service::service_fn;
 use hyper::{Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use rustix::net::sockopt;
+use rustls::pki_types::CertificateDer;
 use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
@@ -23,6 +24,7 @@ use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tower_service::Service;
@@ -67,6 +69,8 @@ pub(super) struct Site {
     pub(super) connections_max: usize,
     /// Where to warn of TLS clients. `None`: nowhere.
     pub(super) log: Option<LogFormat>,
+    /// `None`: plain HTTP.
+    pub(super) tls: Option<watch::Receiver<ServerTls>>,
 }
 
 /// Serves in a thread of its own, until `end`. Then all its connections are closed.
@@ -159,9 +163,35 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site, acti
         _ = stream.peek(&mut first) => {}
         _ = timeout(REQUEST_TIME, activity.until_idle_and_crowded()) => return,
     }
-    if let ([TLS_HANDSHAKE], Some(log)) = (first, site.log) {
-        warn_of_tls(log, peer);
+    let ([TLS_HANDSHAKE], Some(mut current)) = (first, site.tls.clone()) else {
+        if let ([TLS_HANDSHAKE], Some(log)) = (first, site.log) {
+            warn_of_tls(log, peer);
+        }
+        return answer_all(stream, &Peer { address: peer, shown_certificate: None }, site, activity).await;
+    };
+    let accepted = tokio::select! {
+        biased;
+        accepted = tls::accept(stream, &mut current) => accepted,
+        _ = timeout(REQUEST_TIME, activity.until_idle_and_crowded()) => return,
+    };
+    let Ok((stream, shown_certificate)) = accepted else { return };
+    let client_chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
+    let peer = Peer { address: peer, shown_certificate };
+    tokio::select! {
+        biased;
+        () = tls::until_untrusted(current, &client_chain) => {}
+        () = answer_all(stream, &peer, site, activity) => {}
     }
+}
+
+/// The other end of a connection.
+struct Peer {
+    address: SocketAddr,
+    /// The broker's certificate in the handshake. `None`: the connection has no TLS.
+    shown_certificate: Option<CertificateDer<'static>>,
+}
+
+async fn answer_all(stream: impl AsyncRead + AsyncWrite + Unpin, peer: &Peer, site: &Site, activity: &Activity) {
     let (has_asked, follows) = (&AtomicBool::new(false), &AtomicBool::new(false));
     let service = service_fn(|request: Request<Incoming>| async move {
         let (head, body) = request.into_parts();
@@ -198,13 +228,19 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site, acti
 fn warn_of_tls(log: LogFormat, peer: SocketAddr) {
     static WARNED: Once = Once::new();
     WARNED.call_once(|| {
-        log.warn(format!("{peer} tried TLS, but --http is plain HTTP; use http://, or put a TLS proxy in front"));
+        log.warn(format!(
+            "{peer} tried TLS, but --http is plain HTTP; use http://; HTTPS needs --tls-cert, and an address other \
+             than loopback"
+        ));
     });
 }
 
 /// Applies the guard and the limits of a body, which hold for every address, and then asks the router.
-async fn answer(head: &Parts, body: Incoming, peer: SocketAddr, site: &Site) -> Result<Response, Refusal> {
-    guard::check(head, &site.allowed)?;
+async fn answer(head: &Parts, body: Incoming, peer: &Peer, site: &Site) -> Result<Response, Refusal> {
+    if site.tls.is_some() && peer.shown_certificate.is_none() {
+        tls::check_plain(head)?;
+    }
+    guard::check(head, &site.allowed, peer.shown_certificate.as_ref())?;
     if cors::is_preflight(head) {
         return Ok((StatusCode::NO_CONTENT, Answer::text("")).into_response());
     }
@@ -216,7 +252,7 @@ async fn answer(head: &Parts, body: Incoming, peer: SocketAddr, site: &Site) -> 
         }
         Err(_) => return Err(Refusal::new(StatusCode::REQUEST_TIMEOUT, "the request did not arrive in time")),
     };
-    let caller = Caller::new(peer, &head.headers);
+    let caller = Caller::new(peer.address, &head.headers);
     let has_login = caller.login.is_some();
     let path = head.uri.path().to_owned();
     let asked = CompleteRequest { method: head.method.clone(), path, body, is_json: guard::is_json(head), caller };

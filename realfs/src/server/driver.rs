@@ -33,6 +33,7 @@ use super::partner_probe::PartnerProbe;
 use super::passwords::Passwords;
 use super::polling::{POLL_NS, Polling};
 use super::relay::RelayConnection;
+use super::renewal::CurrentTls;
 use super::secure::{self, ServerTls};
 use super::signals::Signals;
 use super::socket::{SharedSocket, Socket};
@@ -86,7 +87,9 @@ const HANDSHAKE_NS: u64 = 10_000_000_000;
 /// What the event loops of one process have in common. That of a standby is followed by another one.
 pub(super) struct Shared<'a> {
     pub(super) options: ProcessOptions,
+    /// The certificate that the broker's configuration describes.
     pub(super) tls: Option<ServerTls>,
+    pub(super) current_tls: Option<CurrentTls>,
     pub(super) signals: &'a mut Signals,
     pub(super) reload: &'a mut SettingsLoader,
     pub(super) pairing: Option<Pairing<'a>>,
@@ -126,10 +129,13 @@ pub(super) struct Driver<'a> {
     link_ip: Option<IpAddr>,
     /// For the connections that are accepted from now on.
     tls: Option<ServerTls>,
+    /// Differs from `tls` after a renewal, until the loop has applied it.
+    current_tls: Option<CurrentTls>,
     /// The connections before this one were accepted with earlier CAs.
     tls_since: ConnectionId,
     told_refusals: ToldRefusals,
-    /// The options of the start, apart from `advertised_listeners`. They name the files that are read again at SIGHUP.
+    /// The options of the start, apart from `config` and `advertised_listeners`, which are those of the last SIGHUP.
+    /// They name the files that are read again then.
     options: ProcessOptions,
     /// Connections whose TLS handshake has begun, and when it must be finished, in order.
     handshakes: VecDeque<(u64, ConnectionId)>,
@@ -166,7 +172,7 @@ impl<'a> Driver<'a> {
     /// The process has too few descriptors or threads.
     pub(super) fn new(
         broker: Broker,
-        Shared { options, tls, signals, reload, pairing }: Shared<'a>,
+        Shared { options, tls, current_tls, signals, reload, pairing }: Shared<'a>,
         (Entrance { listeners, connected }, addresses): (Entrance, Vec<String>),
         Storage { first, path, mut copies }: Storage,
     ) -> io::Result<Driver<'a>> {
@@ -219,6 +225,7 @@ impl<'a> Driver<'a> {
             link_ip: None,
             listeners,
             tls,
+            current_tls,
             tls_since: ConnectionId(0),
             told_refusals: ToldRefusals::default(),
             options,
@@ -648,6 +655,9 @@ impl<'a> Driver<'a> {
         if self.broker.decision().is_none() && self.signals.take_reload() {
             self.read_configuration();
         }
+        if self.broker.decision().is_none() {
+            self.apply_renewal();
+        }
         if self.signals.take_takeover() {
             if self.broker.order_takeover() {
                 self.tell(Event::Wake);
@@ -668,6 +678,9 @@ impl<'a> Driver<'a> {
             Ok((ReloadedSettings { mut config, advertised_listeners, kept }, secured)) => {
                 secured.warnings.into_iter().for_each(|warning| self.backend.log.warn(warning));
                 let mut changed_elsewhere = secure::changed(self.tls.as_ref(), secured.tls.as_ref());
+                if let (Some(current), Some(tls)) = (&self.current_tls, &secured.tls) {
+                    current.set(tls.clone());
+                }
                 self.replace_tls(secured.tls);
                 if advertised_listeners != self.options.advertised_listeners {
                     self.options.advertised_listeners = advertised_listeners;
@@ -676,6 +689,7 @@ impl<'a> Driver<'a> {
                 }
                 (config.users, config.process) = (secured.users, secured.process);
                 config.memory_bytes = memory::budget(config.memory_bytes);
+                self.options.config = config.clone();
                 self.tell(Event::Reconfigure { config: Box::new(config), changed_elsewhere, kept_elsewhere: kept });
             }
             Err(sentence) => {
@@ -683,6 +697,20 @@ impl<'a> Driver<'a> {
                 self.backend.log.print(&Report { name: "CONFIG_REFUSED", fields });
             }
         }
+    }
+
+    /// Only the certificate changes. The files of settings and users may be half edited, and wait for SIGHUP.
+    fn apply_renewal(&mut self) {
+        let Some(renewed) = self.current_tls.as_ref().map(CurrentTls::get) else { return };
+        let changed_elsewhere = secure::changed(self.tls.as_ref(), Some(&renewed));
+        if changed_elsewhere.is_empty() {
+            return;
+        }
+        self.options.config.process = renewed.compared(&self.options);
+        self.replace_tls(Some(renewed));
+        // Not the broker's own configuration: in a pair, that can have values which it holds for its predecessor.
+        let config = Box::new(self.options.config.clone());
+        self.tell(Event::Reconfigure { config, changed_elsewhere, kept_elsewhere: Vec::new() });
     }
 
     /// Clients ask for addresses on the connections that they have.

@@ -21,7 +21,6 @@ use std::time::Duration;
 const RETRY: Duration = Duration::from_secs(1);
 
 pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
-    process.signals.confine().map_err(|error| halted(format!("cannot start a thread for the signals: {error}")))?;
     let mut entrance = Entrance::new(process.listen_for_clients()?);
     let clients = pair_addresses::of_clients(&entrance.listeners);
     let is_chosen = clients.is_some_and(|bound| {
@@ -104,8 +103,15 @@ fn stand_by(
     let mut broker = process.broker()?;
     let ProcessOptions { takeover_after_ms, require_data, .. } = process.options;
     broker.stand_by(given, succession.clone(), takeover_after_ms, require_data);
-    let Process { options, secured, signals, reload, .. } = process;
-    let shared = Shared { options: options.clone(), tls: secured.tls.clone(), signals, reload, pairing: Some(pairing) };
+    let Process { options, secured, tls, signals, reload, .. } = process;
+    let shared = Shared {
+        options: options.clone(),
+        tls: secured.tls.clone(),
+        current_tls: tls.clone(),
+        signals,
+        reload,
+        pairing: Some(pairing),
+    };
     let run = || {
         let mut driver = Driver::new(broker, shared, (std::mem::take(entrance), addresses), storage)?;
         driver.run()?;

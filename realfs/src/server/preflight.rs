@@ -16,6 +16,8 @@ use std::path::Path;
 /// So long a standby waits at least. Otherwise a sign of life that is a little late would be enough for a takeover.
 const TAKEOVER_AFTER_MS_MIN: u64 = 15_000;
 
+const SECURE_IT: &str = "use --tls-cert, --tls-key and --users, or say --insecure if that is wanted";
+
 /// Refuses what `serve` would. A port or a directory that is in use is no error: the broker may be running.
 pub(crate) fn check(options: &ProcessOptions) -> Result<(), String> {
     let secured = settings(options)?;
@@ -91,9 +93,7 @@ pub(super) fn client_exposure(
     is_local: bool,
 ) -> Result<Option<&'static str>, String> {
     match exposure(is_local, secured.tls.is_some(), secured.users.is_some()) {
-        Some(danger) if !options.insecure => Err(format!(
-            "--listen {address}: {danger}; use --tls-cert, --tls-key and --users, or say --insecure if that is wanted"
-        )),
+        Some(danger) if !options.insecure => Err(format!("--listen {address}: {danger}; {SECURE_IT}")),
         danger => Ok(danger),
     }
 }
@@ -104,17 +104,20 @@ pub(super) fn http_exposure(
     secured: &SecurityFiles,
     address: SocketAddr,
 ) -> Result<Option<&'static str>, String> {
-    match exposure(address.ip().is_loopback(), false, secured.users.is_some()) {
-        Some(danger) if !options.insecure => Err(format!(
-            "--http {address}: {danger}; let a web server with TLS forward to --http 127.0.0.1:7718, or say --insecure if that is wanted"
-        )),
+    match exposure(is_loopback(address), secured.tls.is_some(), secured.users.is_some()) {
+        Some(danger) if !options.insecure => Err(format!("--http {address}: {danger}; {SECURE_IT}")),
         danger => Ok(danger),
     }
 }
 
+/// Whether only this machine reaches an address. Then HTTP has no TLS there.
+pub(super) fn is_loopback(address: SocketAddr) -> bool {
+    address.ip().to_canonical().is_loopback()
+}
+
 fn is_local(address: &str) -> std::io::Result<bool> {
     let Some(path) = address.strip_prefix(UNIX) else {
-        return Ok(listener::resolve(address)?.ip().to_canonical().is_loopback());
+        return Ok(is_loopback(listener::resolve(address)?));
     };
     std::os::unix::net::SocketAddr::from_pathname(path)?;
     if has_parent(Path::new(path)) {

@@ -9,6 +9,7 @@ use super::listener::Listener;
 use super::memory;
 use super::options::{HttpAddress, ProcessOptions, SettingsLoader};
 use super::preflight;
+use super::renewal::{CurrentTls, RenewalWatch};
 use super::secure::{self, SecurityFiles};
 use super::signals::Signals;
 use crate::http::{self, StandbyServer, StandbyStatus};
@@ -40,6 +41,8 @@ pub(super) fn halted(sentence: String) -> Refusal {
 pub(super) struct Process {
     pub(super) options: ProcessOptions,
     pub(super) secured: SecurityFiles,
+    pub(super) tls: Option<CurrentTls>,
+    _renewal: Option<RenewalWatch>,
     pub(super) signals: Signals,
     pub(super) reload: SettingsLoader,
     /// The listener of the web page, and who answers there while the process stands by.
@@ -50,9 +53,19 @@ pub(super) struct Process {
 impl Process {
     pub(super) fn new(options: ProcessOptions, reload: SettingsLoader) -> Result<Process, Refusal> {
         // Who stops the process from now on gets a clean stop.
-        let signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;
+        let mut signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;
         let secured = preflight::settings(&options).map_err(usage)?;
-        Ok(Process { options, secured, signals, reload, page: None, monitoring: None })
+        let cannot_start = |error: io::Error| halted(format!("cannot start a thread: {error}"));
+        if options.pair.is_some() {
+            signals.confine().map_err(cannot_start)?;
+        }
+        let tls = secured.tls.clone().map(CurrentTls::new);
+        let mut renewal = None;
+        if let (Ok(Some(files)), Some(current)) = (options.tls_files(), tls.clone()) {
+            let wake = signals.waker().map_err(cannot_start)?;
+            renewal = Some(RenewalWatch::start(files, &options, current, wake).map_err(cannot_start)?);
+        }
+        Ok(Process { options, secured, tls, _renewal: renewal, signals, reload, page: None, monitoring: None })
     }
 
     pub(super) fn listen_for_clients(&self) -> Result<Vec<Listener>, Refusal> {
@@ -85,7 +98,8 @@ impl Process {
         if let Some(address) = page.as_ref().and_then(|page| page.local_addr().ok())
             && let Some(danger) = preflight::http_exposure(options, secured, address).map_err(usage)?
         {
-            options.log.warn(format!("http://{address}: {danger} (--insecure)"));
+            let scheme = if secured.tls.is_some() { "https" } else { "http" };
+            options.log.warn(format!("{scheme}://{address}: {danger} (--insecure)"));
         }
         Ok(())
     }
@@ -94,7 +108,7 @@ impl Process {
     pub(super) fn monitor_standby(&mut self, status: &StandbyStatus) -> Result<(), Refusal> {
         self.listen_for_http()?;
         if let (Some(page), None) = (&self.page, &self.monitoring) {
-            let options = http_options(&self.options, self.options.data.clone());
+            let options = http_options(&self.options, self.options.data.clone(), page, self.tls.as_ref());
             let started = StandbyServer::start(page, options, status.clone());
             self.monitoring = Some(started.map_err(|error| halted(format!("cannot serve --http: {error}")))?);
         }
@@ -104,8 +118,13 @@ impl Process {
     /// A certificate may have been renewed while the process stood by.
     pub(super) fn read_secrets_again(&mut self) {
         match secure::read(&self.options) {
-            Ok(renewed) => self.secured = renewed,
-            Err(sentence) => self.options.log.warn(format!("{sentence}; what was read at the start is used")),
+            Ok(renewed) => {
+                if let (Some(current), Some(tls)) = (&self.tls, &renewed.tls) {
+                    current.set(tls.clone());
+                }
+                self.secured = renewed;
+            }
+            Err(sentence) => self.options.log.warn(format!("{sentence}; what was read before is used")),
         }
     }
 
@@ -152,14 +171,22 @@ impl Process {
         let mut broker = self.broker()?;
         let storage = directories.give_to(&mut broker);
         prepare(&mut broker);
-        let Process { options, secured, signals, reload, page, .. } = self;
-        let shared = Shared { options: options.clone(), tls: secured.tls.clone(), signals, reload, pairing };
+        let Process { options, secured, tls, signals, reload, page, .. } = self;
+        let shared = Shared {
+            options: options.clone(),
+            tls: secured.tls.clone(),
+            current_tls: tls.clone(),
+            signals,
+            reload,
+            pairing,
+        };
         // An error here has nothing to do with the data directory or with clients: the process lacks threads or
         // descriptors.
         let run = || {
             let mut driver = Driver::new(broker, shared, (entrance, addresses), storage)?;
             if let Some(page) = page.take() {
-                http::serve(page, http_options(options, data), driver.connector())?;
+                let options = http_options(options, data, &page, tls.as_ref());
+                http::serve(page, options, driver.connector())?;
             }
             Ok((driver.run()?, driver.broker().returns_as_standby()))
         };
@@ -167,9 +194,23 @@ impl Process {
     }
 }
 
-fn http_options(options: &ProcessOptions, data: PathBuf) -> http::Options<'_> {
+fn http_options<'a>(
+    options: &'a ProcessOptions,
+    data: PathBuf,
+    page: &TcpListener,
+    tls: Option<&CurrentTls>,
+) -> http::Options<'a> {
+    let is_local = page.local_addr().is_ok_and(preflight::is_loopback);
+    let tls = tls.filter(|_| !is_local).map(CurrentTls::subscribe);
     let connections_max = descriptors::http_connections(options);
-    http::Options { address: &options.http, allowed: &options.http_allowed, connections_max, data, log: options.log }
+    http::Options {
+        address: &options.http,
+        allowed: &options.http_allowed,
+        connections_max,
+        data,
+        log: options.log,
+        tls,
+    }
 }
 
 fn cannot_listen(address: &HttpAddress, error: &io::Error) -> Refusal {

@@ -1,4 +1,5 @@
-//! Reads the files that decide who may connect: the users, and the certificate for TLS. They are read at the start and at SIGHUP.
+//! Reads the files that decide who may connect: the users, and the certificate for TLS. They are read at the start
+//! and at SIGHUP, and the certificate also when it is renewed (`renewal.rs`).
 
 use super::compared;
 use super::options::{ProcessOptions, TlsFiles};
@@ -36,22 +37,27 @@ pub(super) struct SecurityFiles {
 
 /// The broker's certificate, and the CAs of its clients.
 #[derive(Clone)]
-pub(super) struct ServerTls {
-    pub(super) config: Arc<ServerConfig>,
+pub(crate) struct ServerTls {
+    pub(crate) config: Arc<ServerConfig>,
     verifier: Option<Arc<dyn ClientCertVerifier>>,
-    pub(super) chain: Vec<CertificateDer<'static>>,
+    pub(crate) chain: Vec<CertificateDer<'static>>,
     client_authorities: Vec<CertificateDer<'static>>,
 }
 
 impl ServerTls {
     /// Checks the certificates of an open connection as a handshake would now.
-    pub(super) fn verify(&self, chain: &[CertificateDer<'_>]) -> Result<(), rustls::Error> {
+    pub(crate) fn verify(&self, chain: &[CertificateDer<'_>]) -> Result<(), rustls::Error> {
         match (&self.verifier, chain) {
             (Some(verifier), [own, intermediates @ ..]) => {
                 verifier.verify_client_cert(own, intermediates, UnixTime::now()).map(drop)
             }
             _ => Ok(()),
         }
+    }
+
+    /// What a pair compares.
+    pub(super) fn compared(&self, options: &ProcessOptions) -> ProcessSettings {
+        compared::settings(options, &self.chain, &self.client_authorities)
     }
 }
 
@@ -68,8 +74,7 @@ pub(super) fn read(options: &ProcessOptions) -> Result<SecurityFiles, String> {
         .map(|path| format!("everybody on this machine can read the secrets in {path}; run chmod 600 {path}"))
         .collect();
     let tls = tls.map(|files| server_tls(&files, options.allows_tls_12, &mut warnings)).transpose()?;
-    let (chain, authorities) = tls.as_ref().map_or((&[][..], &[][..]), |tls| (&tls.chain, &tls.client_authorities));
-    let process = compared::settings(options, chain, authorities);
+    let process = tls.as_ref().map_or_else(|| compared::settings(options, &[], &[]), |tls| tls.compared(options));
     Ok(SecurityFiles { users, tls, process, warnings })
 }
 
@@ -113,7 +118,12 @@ fn read_pem(what: &str, path: &Path) -> Result<Pem, String> {
     Ok(Pem::new(shown.to_string(), &zeroize::Zeroizing::new(text)))
 }
 
-fn server_tls(files: &TlsFiles, allows_tls_12: bool, warnings: &mut Vec<String>) -> Result<ServerTls, String> {
+/// Reads the files for TLS. An error is one sentence that names the file.
+pub(super) fn server_tls(
+    files: &TlsFiles,
+    allows_tls_12: bool,
+    warnings: &mut Vec<String>,
+) -> Result<ServerTls, String> {
     let shown = files.certificate.display();
     let unusable = |error: rustls::Error| format!("the certificate {shown} can't be used: {error}");
     let (client_authorities, verifier) = match files.client_authorities.as_deref() {

@@ -108,6 +108,12 @@ impl Signals {
         let _ = (&self.ring).write(&[0]);
     }
 
+    /// As [`Signals::pass_on`], for another thread that has news for the event loop.
+    pub(super) fn waker(&self) -> io::Result<impl Fn() + Send + 'static> {
+        let ring = self.ring.try_clone()?;
+        Ok(move || _ = (&ring).write(&[0]))
+    }
+
     /// Empties `came`. To be called before the flags are read: a signal that comes later makes it readable again.
     pub(super) fn clear(&mut self) {
         while matches!(self.came.read(&mut [0; 16]), Ok(n) if n > 0) {}

@@ -83,6 +83,10 @@ def install():
     run("helm", "upgrade", "alone", CHART, *pair, "--set=settings.require-data=true,podLabels.team=shop,tlsSecret=other")
     brokers = json.loads(run("kubectl", "get", "statefulset", "shop", "--output=json"))
     proxy = json.loads(run("kubectl", "get", "configmap", "shop-proxy", "--output=json"))
+    assert "--insecure" not in brokers["spec"]["template"]["spec"]["containers"][0]["args"]
+    policy = json.loads(run("kubectl", "get", "networkpolicy", "alone", "--output=json"))
+    assert [rule["ports"] for rule in policy["spec"]["ingress"] if "from" not in rule] == [
+        [{"port": 7717, "protocol": "TCP"}, {"port": 7718, "protocol": "TCP"}]], policy
     print("the API server takes the chart, alone and as a pair")
     return brokers["spec"], proxy["data"]["haproxy.cfg"]
 
@@ -228,6 +232,9 @@ def run_pair(spec, proxy, begins_alone):
             pod.wait_until_ready()
         shop.start()
     shop.wait_for_progress()
+    api = ["curl", "--silent", "--noproxy", "*", "--user", "shop:horse", "--cacert", secret / "tls.crt"]
+    assert '"default"' in run(*api, "https://shop.default.svc:7718/v1/topics")
+    assert "requires TLS" in run(*api, "http://shop.default.svc:7718/v1/topics")
     # The first roll ends with the second pod as the primary, so the next one begins with a hand-over.
     for _ in range(2):
         roll(pods, spec, shop)

@@ -56,9 +56,8 @@ spec:
             - --data=/data/plimsoll
             - --listen=0.0.0.0:7717
             - --advertise=$(POD_NAME).{{ include "plimsoll.domain" . }}:7717
-            # The probes come from the node, and HTTP has no TLS. Port 7717 has it whenever there is a secret.
+            # With a secret this is HTTPS. Only the paths of the probes also answer without TLS.
             - --http=0.0.0.0:7718
-            - --insecure
             {{- if .Values.exposeHttp }}
             {{- $inNamespace := printf "%s.%s" $name .Release.Namespace }}
             {{- $inCluster := print $inNamespace ".svc" }}
@@ -70,6 +69,8 @@ spec:
             - --users=/secret/users
             - --tls-cert=/secret/tls.crt
             - --tls-key=/secret/tls.key
+            {{- else }}
+            - --insecure
             {{- end }}
             {{- with .Values.pair.store }}
             - {{ print "--pair=" . | quote }}

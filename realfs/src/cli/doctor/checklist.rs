@@ -134,7 +134,7 @@ fn tls(metrics: &Metrics) -> Result<String, String> {
     let Some(end) = metrics.time("certificate_end_timestamp_seconds") else {
         return Ok("not needed, because only this machine can connect".into());
     };
-    let renew = "renew it, and send SIGHUP";
+    let renew = "renew the file of --tls-cert";
     match end.duration_since(SystemTime::now()) {
         Err(_) => Err(format!("the certificate has expired; {renew}")),
         Ok(left) if left < CERTIFICATE_LEFT_MIN => Err(format!("the certificate expires in {}; {renew}", span(left))),
