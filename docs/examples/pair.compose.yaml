@@ -11,7 +11,7 @@ services:
       - /etc/plimsoll:/etc/plimsoll:ro
       - messages:/var/lib/plimsoll
     healthcheck:
-      disable: true # the image's check has no password
+      test: ["CMD", "/plimsoll", "status", "--address", "unix:/var/lib/plimsoll/socket"]
 
 volumes:
   messages:

@@ -16,7 +16,8 @@ use std::path::Path;
 /// So long a standby waits at least. Otherwise a sign of life that is a little late would be enough for a takeover.
 const TAKEOVER_AFTER_MS_MIN: u64 = 15_000;
 
-const SECURE_IT: &str = "use --tls-cert, --tls-key and --users, or say --insecure if that is wanted";
+const SECURE_IT: &str = "use --users, --tls-cert and --tls-key (PLIMSOLL_USERS, PLIMSOLL_TLS_CERT, PLIMSOLL_TLS_KEY), \
+    or say --insecure (PLIMSOLL_INSECURE=on) if that is wanted";
 
 /// Refuses what `serve` would. A port or a directory that is in use is no error: the broker may be running.
 pub(crate) fn check(options: &ProcessOptions) -> Result<(), String> {

@@ -23,6 +23,9 @@ def plain_image_keeps_messages(architecture, user):
     container = Container(image("plimsoll", architecture), SCRATCH, user=user, read_only=True)
     assert not container.is_healthy()
     container.start()
+    assert container.process.wait(20) == 2 and "PLIMSOLL_INSECURE=on" in container.output(), container.output()
+    container.environment["PLIMSOLL_INSECURE"] = "on"
+    container.start()
     container.wait_until_healthy()
     assert "DURABLE" in container.execute("/plimsoll", "pub", "order 17", "order 18")
     container.kill()
@@ -33,6 +36,22 @@ def plain_image_keeps_messages(architecture, user):
     assert (container.directory / "volume/plimsoll/topics").is_dir()
     assert (container.root / "etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
     print(f"plimsoll, {architecture}, as {user}: ok")
+
+
+def plain_image_is_healthy_with_users_and_tls() -> None:
+    key, certificate = SCRATCH / "key.pem", SCRATCH / "cert.pem"
+    run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+        "-subj", "/CN=plimsoll", "-keyout", key, "-out", certificate, stderr=subprocess.DEVNULL)
+    files = {"/secret/users": "# nobody\n", "/secret/cert": certificate.read_text(), "/secret/key": key.read_text()}
+    variables = {"PLIMSOLL_USERS": "/secret/users", "PLIMSOLL_TLS_CERT": "/secret/cert",
+                 "PLIMSOLL_TLS_KEY": "/secret/key"}
+    container = Container(image("plimsoll"), SCRATCH, user="4711:4711", read_only=True, files=files,
+                          environment=variables)
+    container.start()
+    container.wait_until_healthy()
+    assert "PAGE address=https://" in container.output(), container.output()
+    container.stop()
+    print("plimsoll, with users and TLS: ok")
 
 
 def told(bootstrap):
@@ -172,6 +191,7 @@ assert os.uname().machine == "x86_64", "the tests of the images need a machine w
 socket.sethostname("container")
 for user in ["0:0", "4711:4711"]:
     plain_image_keeps_messages("amd64", user)
+plain_image_is_healthy_with_users_and_tls()
 modules_start_it()
 compose_file_keeps_working()
 messages_are_in_the_mounted_volume()
