@@ -79,7 +79,7 @@ fn defaults() -> ProcessOptions {
 }
 
 /// What the broker does not know: paths, addresses, threads.
-fn of_process() -> [Setting; 24] {
+fn of_process() -> [Setting; 25] {
     [
         text(
             "data",
@@ -144,6 +144,17 @@ fn of_process() -> [Setting; 24] {
             |options, text| {
                 options.pair_listen = (text != "auto").then(|| text.to_owned());
                 if text == "auto" || text.contains(':') { Ok(()) } else { Err("must be auto or host:port".into()) }
+            },
+        ),
+        text(
+            "pair-founder",
+            "any|ADDR",
+            "With --pair: only the machine whose --advertise is this may begin a new broker. The other one waits while \
+             it and the store are empty",
+            |options| options.pair_founder.as_deref().unwrap_or("any").to_owned(),
+            |options, text| {
+                options.pair_founder = (text != "any").then(|| text.to_owned());
+                if text == "any" || text.contains(':') { Ok(()) } else { Err("must be any or host:port".into()) }
             },
         ),
         text(

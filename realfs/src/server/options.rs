@@ -78,6 +78,8 @@ pub(crate) struct ProcessOptions {
     pub(crate) pair: Option<String>,
     /// Where the other machine of the pair connects. `None`: beside the port of the clients.
     pub(crate) pair_listen: Option<String>,
+    /// The `advertise` of the only machine that may begin the pair. `None`: either may.
+    pub(crate) pair_founder: Option<String>,
     pub(crate) allows_tls_12: bool,
     /// The CN of a client's certificate can name its user.
     pub(crate) trusts_common_name: bool,
@@ -109,6 +111,7 @@ impl From<ServeOptions> for ProcessOptions {
             require_data: false,
             pair: None,
             pair_listen: None,
+            pair_founder: None,
             allows_tls_12: false,
             trusts_common_name: false,
         }
@@ -142,6 +145,11 @@ impl ProcessOptions {
             Some(1) if !has_copies => Err("--visible must be durable if there are no copies (--copy)".into()),
             _ => Ok(()),
         }
+    }
+
+    /// Whether this machine may begin a new broker, if neither it nor the store of its pair has data.
+    pub(super) fn may_begin_pair(&self) -> bool {
+        !self.require_data && (self.pair_founder.is_none() || self.pair_founder == self.advertise)
     }
 
     /// The files for TLS, if it is used.

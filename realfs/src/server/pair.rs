@@ -101,8 +101,8 @@ fn stand_by(
     let client_listeners = entrance.listeners.len();
     entrance.listeners.extend(process.listen_for_operator(&storage.first, &storage.path));
     let mut broker = process.broker()?;
-    let ProcessOptions { takeover_after_ms, require_data, .. } = process.options;
-    broker.stand_by(given, succession.clone(), takeover_after_ms, require_data);
+    let requires_data = !process.options.may_begin_pair();
+    broker.stand_by(given, succession.clone(), process.options.takeover_after_ms, requires_data);
     let Process { options, secured, tls, signals, reload, .. } = process;
     let shared = Shared {
         options: options.clone(),

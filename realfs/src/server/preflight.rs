@@ -66,6 +66,9 @@ fn pair_settings(options: &ProcessOptions) -> Result<(), String> {
             "--takeover-after must be at least 4s in a pair: the primary writes a heartbeat every 2 seconds".into()
         );
     }
+    if options.pair_founder.is_some() && options.advertise.is_none() {
+        return Err("--pair-founder is compared with --advertise; give each machine its own --advertise".into());
+    }
     if let Some(address) = &options.pair_listen {
         listener::resolve(address).map_err(|_| format!("--pair-listen {address}: write host:port, or auto"))?;
     }

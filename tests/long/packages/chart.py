@@ -75,12 +75,15 @@ def install():
         ("new", [*pair, "--set=settings.data=/x"], "settings.data"),
         ("new", [*pair, "--set=settings.retain_age=1d"], "retain_age"),
         ("new", [*pair, "--set=volume.size=50GB"], "/volume/size"),
-        ("alone", pair, "require-data=on"),
         ("shop", [image, "--set=insecure=true"], "keep pair.store"),
     ]:
         refused = subprocess.run(["helm", "upgrade", "--install", name, CHART, *values], capture_output=True, text=True)
         assert refused.returncode != 0 and reason in refused.stderr, (values, refused.stderr)
-    run("helm", "upgrade", "alone", CHART, *pair, "--set=settings.require-data=true,podLabels.team=shop,tlsSecret=other")
+    run("helm", "upgrade", "alone", CHART, *pair, "--set=podLabels.team=shop,tlsSecret=other")
+    # As Argo CD does it, without `lookup`.
+    layout = run("helm", "template", "alone", CHART, image, "--set=insecure=true", "--show-only=templates/layout.yaml")
+    refused = subprocess.run(["kubectl", "apply", "--filename=-"], input=layout, capture_output=True, text=True)
+    assert refused.returncode != 0 and "immutable" in refused.stderr, refused.stderr
     brokers = json.loads(run("kubectl", "get", "statefulset", "shop", "--output=json"))
     proxy = json.loads(run("kubectl", "get", "configmap", "shop-proxy", "--output=json"))
     assert "--insecure" not in brokers["spec"]["template"]["spec"]["containers"][0]["args"]
@@ -185,7 +188,7 @@ def grow_into_pair(pods, shop):
     first.wait_until_ready()
     shop.start()
     shop.wait_for_progress()
-    first.spec["args"] = second.spec["args"] = [*arguments, "--require-data=on"]
+    first.spec["args"] = second.spec["args"] = arguments
     second.start()
     time.sleep(5)
     assert "READY address" not in second.container.output(), second.container.output()

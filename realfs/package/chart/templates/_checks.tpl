@@ -20,12 +20,8 @@
     {{- fail (printf "the chart chooses settings.%s; take it out" .) }}
   {{- end }}
 {{- end }}
+{{- /* Only for a clearer message: layout.yaml refuses this also where lookup finds nothing. */}}
 {{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 | int }}
-{{- $requiresData := has (get .Values.settings "require-data" | toString) (list "on" "true") }}
-{{- if and (eq $before 1) .Values.pair.store (not $requiresData) }}
-  {{- $advice := printf "add settings.require-data=on, and after the upgrade run kubectl delete pod %s-0" $name }}
-  {{- fail (print "the empty second pod could begin a new broker; " $advice) }}
-{{- end }}
 {{- if and (eq $before 2) (not .Values.pair.store) }}
   {{- fail "this release is a pair, and its first pod may be the standby; keep pair.store" }}
 {{- end }}

@@ -74,6 +74,10 @@ spec:
             {{- end }}
             {{- with .Values.pair.store }}
             - {{ print "--pair=" . | quote }}
+            {{- if not (hasKey $.Values.settings "pair-founder") }}
+            # When one broker becomes a pair, the empty second pod comes first, and finds an empty store.
+            - --pair-founder={{ $name }}-0.{{ include "plimsoll.domain" $ }}:7717
+            {{- end }}
             - --replicate=direct
             {{- end }}
             {{- range $setting, $value := .Values.settings }}
@@ -85,6 +89,12 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            {{- if not .Values.pair.store }}
+            # Without this key the pod does not start: see layout.yaml.
+            - name: WAS_NEVER_A_PAIR
+              valueFrom:
+                configMapKeyRef: { name: {{ $name }}-layout, key: was-never-a-pair }
+            {{- end }}
           {{- with .Values.pair.credentials }}
           envFrom:
             - secretRef:
