@@ -91,7 +91,7 @@ fn a_running_broker_is_checked_against_the_list_for_production() {
     assert!(client.ask("OPEN @mails#1 send start").starts_with("OPENED"));
     let open = checklist();
     let expected = [
-        "disk: \"if its disk is not mounted",
+        "disk: \"if its disk is empty",
         "users: ",
         "TLS: \"--insecure",
         "retention: \"nothing is ever removed from mails;",

@@ -118,8 +118,8 @@ fn of_process() -> [Setting; 25] {
         },
         number(
             "require-data",
-            "Refuse to start if no directory has data, as when no disk is mounted. Turn it on after the first start, \
-             above all with copies",
+            "Refuse to start if no directory has data, also on a new disk or in a container. Without it, a start is \
+             refused only if a volume is missing that had the data",
             (Unit::Words(&["off", "on"]), 0..=1),
             |options| options.require_data.into(),
             |options, number| options.require_data = number == 1,
@@ -300,8 +300,8 @@ fn of_process() -> [Setting; 25] {
         text(
             "http",
             "off|ADDR",
-            "Address of the web page, and of /metrics, /healthz, /readyz and /status.json for monitoring. An address that \
-             other machines can reach needs --users and --tls-cert, and serves HTTPS",
+            "Address of the web page, and of /metrics, /healthz, /readyz and /status.json for monitoring. An address \
+             that other machines can reach needs --users and --tls-cert, and serves HTTPS",
             |options| options.http.text().unwrap_or("off").to_owned(),
             |options, text| {
                 options.http = match text {

@@ -8,6 +8,7 @@ use super::clock::{monotonic_ns, now};
 use super::copy_watch::{self, PathContent};
 use super::directory::{Directory, DirectoryError, named_twice};
 use super::disk::FailedForce;
+use super::mounts;
 use super::options::ProcessOptions;
 use super::store::{FirstRead, Store, is_address};
 use super::{
@@ -86,6 +87,8 @@ pub(super) struct OpenDirectories {
     opened: BTreeMap<CopyId, Directory>,
     given: Given,
     copies: Copies,
+    /// Their data is on a volume that is not mounted. The broker may take over from a store, but must not begin anew.
+    pub(super) lacks_mount: bool,
 }
 
 /// Why there is no directory to serve from.
@@ -131,18 +134,39 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
             }
             Err(DirectoryError::NotFree(reason)) => return Err(OpenError::Unsafe(reason)),
             Err(DirectoryError::InUse(sentence)) => return Err(OpenError::Unusable(sentence)),
-            Err(DirectoryError::Unusable(sentence)) if paths.len() == 1 => return Err(OpenError::Unusable(sentence)),
+            Err(DirectoryError::Unusable(sentence)) if paths.len() == 1 => {
+                return Err(mounts::explain_absence(path).map_or(OpenError::Unusable(sentence), OpenError::Unsafe));
+            }
             Err(DirectoryError::Unusable(sentence)) => Some(sentence),
         };
         given.directories.push(GivenDirectory { name: path.display().to_string(), unusable });
     }
+    let lacks_mount = check_mounts(options, &paths, &opened)?;
     warn(options.log, &paths, &opened);
     let mut copies = Copies::start(&paths, &opened, options.disk_threads, descriptors::for_copies(options))
         .map_err(|error| OpenError::Unusable(format!("cannot start threads for the disks: {error}")))?;
     if let Some(store) = &store {
         copies.open_store(&store.name, CopyId(paths.len() as u32), first_read).map_err(OpenError::Unusable)?;
     }
-    Ok(OpenDirectories { paths, opened, given, copies })
+    Ok(OpenDirectories { paths, opened, given, copies, lacks_mount })
+}
+
+/// Returns whether a mount is missing. That is an error, unless a store can stand in for it.
+fn check_mounts(
+    options: &ProcessOptions,
+    paths: &[PathBuf],
+    opened: &BTreeMap<CopyId, Directory>,
+) -> Result<bool, OpenError> {
+    let directories = Vec::from_iter(opened.iter().map(|(copy, it)| (paths[copy.0 as usize].as_path(), it)));
+    let Err(reason) = mounts::check(&directories, options.log) else { return Ok(false) };
+    if options.pair.is_some() || options.from.is_some() {
+        options.log.warn(reason);
+        return Ok(true);
+    }
+    for (path, directory) in directories {
+        directory.remove_if_unused(path);
+    }
+    Err(OpenError::Unsafe(reason))
 }
 
 impl OpenDirectories {
@@ -152,7 +176,7 @@ impl OpenDirectories {
         chooser: impl FnOnce(Given) -> Chooser,
         options: &ProcessOptions,
     ) -> Result<Directories, OpenError> {
-        let OpenDirectories { paths, mut opened, given, mut copies } = self;
+        let OpenDirectories { paths, mut opened, given, mut copies, .. } = self;
         let (directories, store) = (given.directories.clone(), given.store.clone());
         let patience = if directories.len() == 1 && store.is_none() { Duration::MAX } else { PATIENCE };
         let choice = match copies.run(chooser(given), patience, &|| false, &|report| options.log.print(report)) {
@@ -180,7 +204,7 @@ impl OpenDirectories {
 
     /// For a broker that stands by at this address. An error is a sentence.
     pub(super) fn for_standby(self, address: &str) -> (Given, Result<Storage, String>) {
-        let OpenDirectories { paths, opened, given, mut copies } = self;
+        let OpenDirectories { paths, opened, given, mut copies, .. } = self;
         for (copy, directory) in opened {
             directory.sign(address);
             copies.locked.insert(copy, Arc::new(directory));

@@ -24,6 +24,7 @@ mod listener;
 mod local;
 mod longest_turn;
 mod memory;
+mod mounts;
 mod net;
 mod options;
 mod outgoing;

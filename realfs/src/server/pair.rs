@@ -95,13 +95,13 @@ fn stand_by(
         Err(OpenError::Unsafe(reason)) => return Ok(Some(Decision::Refuse(reason))),
         Err(OpenError::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
     };
+    let requires_data = opened.lacks_mount || !process.options.may_begin_pair();
     let addresses = entrance.addresses();
     let (given, storage) = opened.for_standby(&addresses.join(", "));
     let storage = storage.map_err(|sentence| Refusal { exit_code: exit::DIRECTORY, sentence })?;
     let client_listeners = entrance.listeners.len();
     entrance.listeners.extend(process.listen_for_operator(&storage.first, &storage.path));
     let mut broker = process.broker()?;
-    let requires_data = !process.options.may_begin_pair();
     broker.stand_by(given, succession.clone(), process.options.takeover_after_ms, requires_data);
     let Process { options, secured, tls, signals, reload, .. } = process;
     let shared = Shared {

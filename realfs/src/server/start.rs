@@ -1,6 +1,6 @@
 //! The start of a broker process: from its options to the running event loop.
 
-use super::copies::{self, OpenError};
+use super::copies::{self, OpenDirectories, OpenError};
 use super::entrance::Entrance;
 use super::options::{ProcessOptions, Reload, Reloaded, ReloadedSettings, ServeOptions, SettingsLoader};
 use super::process::{Process, Refusal, usage};
@@ -54,8 +54,11 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: SettingsLoader) -> 
         process.listen_for_http()?;
         process.draw_entropy()?;
         let options = &process.options;
-        let chooser = if options.require_data { Chooser::requiring_data } else { Chooser::new };
-        match copies::open(options, last_sign).and_then(|opened| opened.choose(chooser, options)) {
+        let choose = |opened: OpenDirectories| {
+            let requires_data = options.require_data || opened.lacks_mount;
+            opened.choose(if requires_data { Chooser::requiring_data } else { Chooser::new }, options)
+        };
+        match copies::open(options, last_sign).and_then(choose) {
             Ok(directories) => break (listeners, directories),
             // Another standby was faster, or the other broker is back.
             Err(OpenError::Unsafe(reason)) if standby_of.is_some() => options.log.warn(reason),

@@ -115,7 +115,7 @@ fn disk(metrics: &Metrics) -> Result<String, String> {
         return Err(format!("the copy {directory} is not complete; see plimsoll status"));
     }
     if !metrics.is_set_up("requires_data") {
-        return Err("if its disk is not mounted, the broker begins anew; set --require-data on".into());
+        return Err("if its disk is empty, the broker begins anew; set --require-data on".into());
     }
     Ok("the broker does not start without its data".into())
 }
