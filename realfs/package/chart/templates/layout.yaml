@@ -11,9 +11,9 @@ metadata:
   annotations:
     # Argo CD applies this first, and so stops before it touches the pods.
     argocd.argoproj.io/sync-wave: "-1"
-{{- if .Values.pair.store }}
     # It describes the volumes, and so outlasts `helm uninstall` with them.
     helm.sh/resource-policy: keep
+{{- if .Values.pair.store }}
 immutable: true
 data:
   is-a-pair: keep pair.store
