@@ -32,7 +32,7 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
     (&["OPERATOR peer=… operation=…"], Info,
         "A change from the web page, with its result."),
     (&["CONFIG_RELOADED changed=…", "CONFIG_UNCHANGED", "CONFIG_NEEDS_RESTART settings=…"], Info,
-        "The result of a SIGHUP."),
+        "The result of a SIGHUP, or of a renewed certificate."),
     (&["CONFIG_REFUSED reason=…"], Warning,
         "The new settings are wrong or unreadable. Nothing changes."),
     (&["UNKNOWN_FILE path=…"], Warning,

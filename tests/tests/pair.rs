@@ -4,6 +4,7 @@
 mod backups;
 mod changes;
 mod direct;
+mod founder;
 mod listeners;
 
 use crate::export::run;
