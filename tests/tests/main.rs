@@ -61,6 +61,7 @@ mod repair_from_backup;
 mod rescue;
 mod retention;
 mod schedules;
+mod secrets;
 mod segments;
 mod slow_start;
 mod stop;

@@ -1,7 +1,7 @@
 //! The arguments that say which broker a verb talks to, and who asks.
 
 use super::failure::Failure;
-use super::{pair, values};
+use super::{exec, pair, values};
 use crate::server::one_line;
 use crate::text;
 use plimsoll_client::{Client, Error, Login, Options, addresses};
@@ -154,7 +154,7 @@ pub(crate) struct Security {
 }
 
 /// An argument would show the password in the list of processes.
-const PASSWORD: &str = "PLIMSOLL_PASSWORD";
+pub(super) const PASSWORD: &str = "PLIMSOLL_PASSWORD";
 
 impl Security {
     /// The options together with what these arguments say.
@@ -171,6 +171,11 @@ impl Security {
             let password = match (&self.password_file, std::env::var(PASSWORD)) {
                 (Some(path), _) => first_line(path)?,
                 (None, Ok(password)) => password,
+                // Such a command runs in the background, where a question on the terminal would stop it for good.
+                (None, Err(_)) if exec::is_in_command() => {
+                    let advice = format!("a command of --exec does not get {PASSWORD}, so use --password-file");
+                    return Err(Failure::Usage(format!("no password of {user}: {advice}")));
+                }
                 (None, Err(_)) => rpassword::prompt_password(format!("Password of {user}: ")).map_err(|error| {
                     Failure::Usage(format!("no password of {user}: use --password-file or {PASSWORD} ({error})"))
                 })?,

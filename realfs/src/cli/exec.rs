@@ -7,6 +7,7 @@ pub(super) mod watchdog;
 
 pub(crate) use task::Task;
 
+use super::connection::PASSWORD;
 use super::failure::{Failure, complain};
 use super::signals::StopRequests;
 use family::Family;
@@ -33,6 +34,7 @@ const GRACE: Duration = Duration::from_secs(10);
 const TICK: Duration = Duration::from_millis(100);
 /// Linux reads so much of a `#!` line.
 const SHEBANG_BYTES_MAX: u64 = 256;
+const MARK_PREFIX: &str = "PLIMSOLL_RUN_";
 
 /// A shell command, and the signals that ask to stop running it.
 pub(crate) struct Runner {
@@ -53,7 +55,7 @@ impl Runner {
         // If our parent ignores SIGCHLD we inherit that, and the kernel would discard exit codes (wait(2)).
         // SAFETY: this installs no handler, and replaces none of ours.
         unsafe { libc::signal(libc::SIGCHLD, libc::SIG_DFL) };
-        let mark = format!("PLIMSOLL_RUN_{:016X}", RandomState::new().hash_one(()));
+        let mark = format!("{MARK_PREFIX}{:016X}", RandomState::new().hash_one(()));
         let watchdog = Watchdog::start(&mark);
         let stop_requests =
             check(script).and_then(|()| StopRequests::take()).map_err(|error| cannot_run(script, error))?;
@@ -114,7 +116,7 @@ impl Runner {
     }
 
     fn spawn(&self, task: &Task, run: u64, stderr: Stdio) -> io::Result<Child> {
-        let mut command = Command::new("sh");
+        let mut command = without_password("sh");
         command.env(&self.mark, run.to_string());
         // In a process group of its own the command doesn't get the signals that a terminal sends to us.
         command.args(["-c", &self.script]).stdin(task.input(self.adds_newline)?).stderr(stderr).process_group(0);
@@ -164,6 +166,18 @@ impl Runner {
             }
         }
     }
+}
+
+/// Whether a [`Runner`] has started this process, or one of its ancestors.
+pub(crate) fn is_in_command() -> bool {
+    std::env::vars_os().any(|(name, _)| name.as_encoded_bytes().starts_with(MARK_PREFIX.as_bytes()))
+}
+
+/// Programs pass their environment on, and print it in crash reports.
+fn without_password(program: &str) -> Command {
+    let mut command = Command::new(program);
+    command.env_remove(PASSWORD);
+    command
 }
 
 fn cannot_run(script: &str, reason: impl Display) -> Failure {
@@ -244,7 +258,7 @@ fn locate(program: &str) -> io::Result<Option<String>> {
 }
 
 fn sh(args: &[&str]) -> io::Result<Output> {
-    Command::new("sh").args(args).output().map_err(|error| io::Error::other(format!("sh: {error}")))
+    without_password("sh").args(args).output().map_err(|error| io::Error::other(format!("sh: {error}")))
 }
 
 /// The first word, if it is certainly a command that the script can't do without.

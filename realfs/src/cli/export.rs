@@ -60,7 +60,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "TO", default_value = "end")]
     to: Bound,
     /// Write to this file [default: standard output]. It appears, or replaces the old one, when it is complete. Until then it is called
-    /// FILE.partial
+    /// FILE.partial. Only its owner can read a new file
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Read this data directory. No broker may run on it

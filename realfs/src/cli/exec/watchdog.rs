@@ -11,7 +11,7 @@ use std::ffi::OsString;
 use std::fmt::Arguments;
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Its only argument but the name of the mark. Patterns that `pkill` gets for the worker don't match it.
@@ -56,7 +56,7 @@ impl Watchdog {
     /// `variable` is the name of the mark in the commands' environment. Without /proc there is no watchdog, and only
     /// the commands themselves end with this process.
     pub(super) fn start(variable: &str) -> Watchdog {
-        let mut command = Command::new("/proc/self/exe");
+        let mut command = super::without_password("/proc/self/exe");
         command.arg0(NAME).arg(variable).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         Watchdog(IS_OWN_PROGRAM.load(Ordering::Relaxed).then(|| command.process_group(0).spawn().ok()).flatten())
     }

@@ -3,6 +3,7 @@
 use crate::owner::keep_access;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, fchown};
 use std::path::{Path, PathBuf};
 
 /// The end of the name of a file that is not complete.
@@ -36,9 +37,9 @@ impl Target {
         partial.push(PARTIAL);
         // What an interrupted export has left is not reused: it could be a link to a file that would change its owner.
         let _ = fs::remove_file(&partial);
-        let file = File::create_new(&partial)?;
+        let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&partial)?;
         // The export is still of use to a user who may not give it to the former owner.
-        let _ = keep_access(&path, &file);
+        let _ = keep_readers(&path, &file);
         let replacement = Replacement { file: file.try_clone()?, partial: partial.into(), path };
         Ok(target(Box::new(file), Some(replacement)))
     }
@@ -53,6 +54,13 @@ impl Target {
         let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
         File::open(dir)?.sync_all()
     }
+}
+
+/// Whoever was given the old file may read the new one. But a mode that lets everybody in comes from a umask, not from
+/// a decision, so then only the owner stays.
+fn keep_readers(old: &Path, new: &File) -> io::Result<()> {
+    let found = old.metadata()?;
+    if found.mode() & 0o007 == 0 { keep_access(old, new) } else { fchown(new, Some(found.uid()), Some(found.gid())) }
 }
 
 impl Write for Target {
