@@ -52,7 +52,7 @@ pub(crate) fn find(addresses: &[String], options: &Options) -> Result<(usize, So
                     is_untrusted |= failure.is_untrusted;
                     reasons[index] = match failure.error {
                         error if error.is(Code::Denied) || matches!(error, Error::Request(_)) => {
-                            return Err(error.into());
+                            return Err(OpenError { error, is_untrusted: failure.is_untrusted });
                         }
                         Error::Connect { detail, .. } => detail,
                         error => error.to_string(),

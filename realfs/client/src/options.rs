@@ -23,6 +23,9 @@ pub struct Options {
     pub on_wait: Option<fn(&Error)>,
     /// Who the client is, if the broker wants to know. Default: nobody.
     pub login: Option<Login>,
+    /// Lets the password go without TLS to an address beyond loopback, where everybody on the network can read it.
+    /// Default: connecting then fails with [`Error::Request`].
+    pub insecure: bool,
     /// The name under which the client consumes. What it has reserved, and the groups that it holds, then stay with the name when the
     /// connection is lost. Two consumers that run at the same time need two names. Default: no name.
     pub consumer: Option<String>,
@@ -40,6 +43,7 @@ impl Default for Options {
             reconnect_for: Duration::ZERO,
             on_wait: None,
             login: None,
+            insecure: false,
             consumer: None,
             #[cfg(feature = "tls")]
             tls: None,

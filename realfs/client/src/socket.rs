@@ -18,10 +18,17 @@ const UNIX: &str = "unix:";
 /// The longest line is that of a schedule, whose job of 64 KiB is percent-encoded.
 pub(crate) const LINE_BYTES_MAX: usize = 256 << 10;
 
+/// A new connection, and where it really leads.
+struct Connected {
+    socket: OwnedFd,
+    /// It is a Unix socket, or its peer has a loopback address.
+    is_local: bool,
+}
+
 /// Connects to the first address of the name that answers.
-fn connect(address: &str, timeout: Duration) -> io::Result<OwnedFd> {
+fn connect(address: &str, timeout: Duration) -> io::Result<Connected> {
     if let Some(path) = address.strip_prefix(UNIX) {
-        return UnixStream::connect(path).map(OwnedFd::from);
+        return Ok(Connected { socket: UnixStream::connect(path)?.into(), is_local: true });
     }
     let mut last = io::Error::new(ErrorKind::NotFound, "the name has no address");
     for resolved in address.to_socket_addrs()? {
@@ -31,7 +38,8 @@ fn connect(address: &str, timeout: Duration) -> io::Result<OwnedFd> {
             Ok(stream) if stream.local_addr()? == stream.peer_addr()? => last = ErrorKind::ConnectionRefused.into(),
             Ok(stream) => {
                 stream.set_nodelay(true)?;
-                return Ok(stream.into());
+                let is_local = stream.peer_addr()?.ip().to_canonical().is_loopback();
+                return Ok(Connected { socket: stream.into(), is_local });
             }
             Err(error) => last = error,
         }
@@ -88,7 +96,8 @@ impl Socket {
     /// Connects to one address. Encrypts the connection and signs in, if the options say so.
     pub(crate) fn open_one(address: &str, options: &Options) -> Result<Socket, OpenError> {
         let failed = |error: io::Error| Error::Connect { address: address.to_owned(), detail: error.to_string() };
-        let socket = Raw(connect(address, options.connect_timeout).map_err(failed)?);
+        let Connected { socket, is_local } = connect(address, options.connect_timeout).map_err(failed)?;
+        let socket = Raw(socket);
         #[cfg(feature = "tls")]
         let mut opened = match &options.tls {
             Some(tls) if !address.starts_with(UNIX) => Socket(Kind::encrypted(socket, tls, address, options)?),
@@ -96,6 +105,11 @@ impl Socket {
         };
         #[cfg(not(feature = "tls"))]
         let mut opened = Socket(Kind::Plain { socket, read_timeout: None });
+        if options.login.is_some() && matches!(opened.0, Kind::Plain { .. }) && !is_local && !options.insecure {
+            let advice = "use TLS (--tls, Options::tls), or allow that (--insecure, Options::insecure)";
+            let error = Error::Request(format!("the password would go to {address} in the clear; {advice}"));
+            return Err(OpenError { error, is_untrusted: true });
+        }
         opened.introduce(address, options)?;
         Ok(opened)
     }
@@ -257,7 +271,7 @@ impl Kind {
 /// Why no connection was made.
 pub(crate) struct OpenError {
     pub(crate) error: Error,
-    /// One side has refused the certificate of the other.
+    /// One side has refused the certificate of the other, or the connection is not safe enough for the password.
     pub(crate) is_untrusted: bool,
 }
 

@@ -4,6 +4,7 @@ use super::failure::Failure;
 use super::{exec, pair, values};
 use crate::server::one_line;
 use crate::text;
+use clap::builder::BoolishValueParser;
 use plimsoll_client::{Client, Error, Login, Options, addresses};
 use plimsoll_core::engine::pair::PairStatus;
 use std::convert::Infallible;
@@ -148,6 +149,10 @@ pub(crate) struct Security {
     /// File whose first line is the password
     #[arg(long, value_name = "FILE", env = "PLIMSOLL_PASSWORD_FILE")]
     password_file: Option<PathBuf>,
+    /// Send passwords and secrets without TLS also beyond loopback, where everybody on the network can read them
+    // `serve` reads this variable too, as `on` or `off`.
+    #[arg(long, env = "PLIMSOLL_INSECURE", value_parser = BoolishValueParser::new())]
+    pub(crate) insecure: bool,
     /// So that the password is asked for only once.
     #[arg(skip)]
     login: OnceLock<Login>,
@@ -162,7 +167,7 @@ impl Security {
         let wants_tls = self.tls || self.ca.is_some() || self.client_cert.is_some();
         let identity = self.client_cert.as_deref().zip(self.client_key.as_deref());
         let tls = wants_tls.then(|| crate::server::client_tls(self.ca.as_deref(), identity)).transpose()?;
-        Ok(Options { login: self.login()?, tls, ..options })
+        Ok(Options { login: self.login()?, tls, insecure: self.insecure, ..options })
     }
 
     fn login(&self) -> Result<Option<Login>, Failure> {

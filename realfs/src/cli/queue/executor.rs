@@ -40,14 +40,17 @@ pub(super) enum Executor {
 
 impl Executor {
     /// Checks the flags, and takes over SIGTERM and SIGINT. `prints_to_stderr`: the output of commands goes there.
-    pub(super) fn new(args: &Args, prints_to_stderr: bool) -> Result<Executor, Failure> {
+    /// `is_insecure`: a secret may cross the network without TLS.
+    pub(super) fn new(args: &Args, prints_to_stderr: bool, is_insecure: bool) -> Result<Executor, Failure> {
         let (valid, what) = if args.exec.is_some() { (EXIT_CODES, "exit codes") } else { (STATUSES, "statuses") };
         if let Some(wrong) = args.reject_on.iter().find(|code| !valid.contains(code)) {
             let (first, last) = valid.into_inner();
             return Err(Failure::Usage(format!("--reject-on takes {what} from {first} to {last}, not {wrong}")));
         }
         let reject_on = args.reject_on.clone();
-        let Some(script) = &args.exec else { return Ok(Executor::WebApp(WebApp::new(&args.app, reject_on)?.into())) };
+        let Some(script) = &args.exec else {
+            return Ok(Executor::WebApp(WebApp::new(&args.app, reject_on, is_insecure)?.into()));
+        };
         let runner = Runner::new("queue work", script, args.newline)?.printing_to_stderr(prints_to_stderr);
         Ok(Executor::Command { runner, reject_on })
     }

@@ -186,7 +186,7 @@ impl Shared {
 
 /// Runs commands for messages.
 pub(super) fn run(args: Args) -> i32 {
-    let executor = match Executor::new(&args.executor, args.json) {
+    let executor = match Executor::new(&args.executor, args.json, args.at.connection.security.insecure) {
         Ok(executor) => executor,
         Err(failure) => return exit_code("queue work", Err(failure)),
     };

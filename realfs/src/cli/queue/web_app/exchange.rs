@@ -13,7 +13,7 @@ use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, RootCertStore};
 use std::error::Error;
 use std::io;
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::{IpAddr, SocketAddr, TcpStream, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
@@ -71,6 +71,8 @@ pub(super) struct Endpoint {
     host: String,
     port: u16,
     tls: Option<(TlsConnector, ServerName<'static>)>,
+    /// Other addresses of the host are not used.
+    needs_loopback: bool,
 }
 
 impl Endpoint {
@@ -101,7 +103,19 @@ impl Endpoint {
             port: authority.port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 }),
             host,
             tls,
+            needs_loopback: false,
         })
+    }
+
+    /// From now on no request leaves this machine without TLS, whatever the host's name resolves to later. Fails if
+    /// that leaves no address.
+    pub(super) fn protect_secret(&mut self) -> Result<(), String> {
+        self.needs_loopback = self.tls.is_none();
+        if self.needs_loopback && self.addresses().unwrap_or_default().is_empty() {
+            let advice = "use https, or allow that with --insecure";
+            return Err(format!("the secret would go to {} in the clear; {advice}", self.authority));
+        }
+        Ok(())
     }
 
     pub(super) fn check_connection(&self) -> Result<(), String> {
@@ -148,10 +162,17 @@ impl Endpoint {
         }
     }
 
+    fn addresses(&self) -> io::Result<Vec<SocketAddr>> {
+        // Linux takes 0.0.0.0 and :: for loopback.
+        let is_local = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
+        let all = (self.host.as_str(), self.port).to_socket_addrs()?;
+        Ok(all.filter(|address| !self.needs_loopback || is_local(address.ip().to_canonical())).collect())
+    }
+
     /// It blocks, because the thread has nothing else to do.
     fn open_socket(&self) -> io::Result<tokio::net::TcpStream> {
         let mut socket = Err(io::Error::other("its name has no address"));
-        for address in (self.host.as_str(), self.port).to_socket_addrs()? {
+        for address in self.addresses()? {
             socket = socket.or_else(|_| TcpStream::connect_timeout(&address, CONNECT_TIMEOUT));
         }
         let socket = socket?;

@@ -34,7 +34,8 @@ pub(super) struct Args {
     /// Post each message to this web application, instead of running a command. A status of 2xx confirms it
     #[arg(long, value_name = "URL")]
     url: Option<String>,
-    /// File whose first line is a secret. Each message is posted with `Authorization: Bearer` and that secret
+    /// File whose first line is a secret. Each message is posted with `Authorization: Bearer` and that secret.
+    /// Beyond loopback that needs https, or --insecure
     #[arg(long, value_name = "FILE", conflicts_with = "exec")]
     secret_file: Option<PathBuf>,
     /// For https: the certificate that has signed the application's (PEM) [default: those that this machine trusts]
@@ -51,10 +52,13 @@ pub(super) struct WebApp {
 }
 
 impl WebApp {
-    pub(super) fn new(args: &Args, reject_on: Vec<u16>) -> Result<WebApp, Failure> {
+    pub(super) fn new(args: &Args, reject_on: Vec<u16>, is_insecure: bool) -> Result<WebApp, Failure> {
         let url = args.url.as_deref().expect("either --exec or --url is required");
-        let endpoint = Endpoint::new(url, args.url_ca.as_deref()).map_err(Failure::Usage)?;
+        let mut endpoint = Endpoint::new(url, args.url_ca.as_deref()).map_err(Failure::Usage)?;
         let authorization = args.secret_file.as_deref().map(authorization).transpose()?;
+        if authorization.is_some() && !is_insecure {
+            endpoint.protect_secret().map_err(Failure::Usage)?;
+        }
         let stop_requests =
             StopRequests::take().map_err(|error| Failure::Usage(format!("cannot listen for signals: {error}")))?;
         Ok(WebApp { endpoint, authorization, reject_on, health: Health::new(), stop_requests })
