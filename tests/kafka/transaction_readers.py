@@ -27,11 +27,11 @@ def test_commands_say_when_an_open_transaction_stops_them() -> None:
     producer = begun(broker, "shop", b"open")
     stop = "messages from offset 1 on wait for an open transaction"
     for end, is_stopped in [("end", True), ("2", True), ("time=2200-01-01T00:00:00Z", True), ("1", False)]:
-        summary = summary_of(broker, "export", "@t", "--to", end)
+        summary = summary_of(broker, "export", "@t", "--to", end, "--wait", "0s", code=int(is_stopped))
         assert "1 message of topic t" in summary and (stop in summary) == is_stopped, summary
-    stops = json.loads(summary_of(broker, "export", "@t", "--json"))["openTransactionsAt"]
+    stops = json.loads(summary_of(broker, "export", "@t", "--json", "--wait", "0s", code=1))["openTransactionsAt"]
     equal(stops, [{"partition": 0, "offset": 1}])
-    refused(broker, stop, "find", "@t", "--key", "k")
+    refused(broker, stop, "find", "@t", "--key", "k", "--wait", "0s")
     top = command(broker, "top", "--once")
     assert re.search(r"^transactions: 1 open   oldest \d+s", top, re.M), top
 
@@ -69,9 +69,9 @@ def test_the_python_library_lists_and_aborts_a_transaction() -> None:
     assert_fenced(producer)
 
 
-def summary_of(broker: Broker, *arguments: str) -> str:
-    """What a command that succeeds prints on its standard error."""
+def summary_of(broker: Broker, *arguments: str, code: int = 0) -> str:
+    """What a command with this exit code prints on its standard error."""
     words = [os.environ["PLIMSOLL_BIN"], *arguments, "--address", broker.address]
     ended = subprocess.run(words, capture_output=True, text=True, check=False)
-    assert ended.returncode == 0, ended
+    assert ended.returncode == code, ended
     return ended.stderr

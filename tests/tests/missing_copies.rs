@@ -152,8 +152,16 @@ fn commands_say_that_messages_wait_for_a_missing_copy() {
         String::from_utf8(output.stderr).unwrap()
     };
     let work = ["queue", "work", "q", "@v", "--wait", "100ms", "--exec", "true"];
-    for words in [&["consume", "@v"][..], &["queue", "list", "@v"], &["export", "@v"], &work] {
-        assert!(said(words).contains("visible=replicated holds back 1 message of v,"), "{words:?}");
+    let hint = "visible=replicated holds back 1 message of v,";
+    for words in [&["queue", "list", "@v"][..], &work] {
+        assert!(said(words).contains(hint), "{words:?}");
+    }
+    for words in [&["consume"][..], &["export"], &["find", "--key", "k"]] {
+        let output = run([words, &["@v", "--wait", "0s", "--address", broker.address()]].concat());
+        assert!(
+            output.status.code() == Some(1) && String::from_utf8_lossy(&output.stderr).contains(hint),
+            "{output:?}"
+        );
     }
     assert!(!said(&["consume"]).contains("holds back"));
 }

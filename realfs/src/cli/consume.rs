@@ -8,14 +8,14 @@ mod sink;
 
 use super::failure::{Failure, complain, exit_code};
 use super::first_use;
-use super::held_back::HeldBack;
+use super::held_back::{HeldBack, Patience};
 use super::partitions::in_log;
 use super::place::TopicAddress;
 use super::positions::MessageName;
 use super::values;
 use begin::Begin;
 use format::Format;
-use logs::{Log, Logs};
+use logs::{Log, Logs, Remainder};
 use plimsoll_client::{Batch, Client, Code, Delivered, Error};
 use sink::{Executor, Printer, Sink};
 use std::thread;
@@ -54,6 +54,9 @@ were removed before they were read, a line GAP <first> <next> is printed on stan
 there are several. A group silently skips jobs that `queue retry` has published for one work queue. If another broker \
 takes over that lacks messages which were printed, their offsets come again with other messages. Without a group, a \
 line on standard error then says from which offset.
+
+Without --group and --follow, consume waits for messages that an open transaction or missing copies hold back: for \
+--wait, or else for 10s. Then it fails.
 
 Exit codes: 0 done or the reader has closed the pipe, 1 the broker answered ERR, the command failed or the output can't be written, \
 2 usage or the command can't be run, 6 cannot connect, 7 outcome unknown, 130 interrupted.")]
@@ -104,6 +107,8 @@ const FOLLOW_WAIT: Duration = Duration::from_secs(5);
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
 /// While a command or a reader is busy, a PING this often keeps the broker from closing the connection as idle.
 const PING_EVERY: Duration = Duration::from_millis(500);
+const HELD_BACK: &str = "messages wait for an open transaction or for copies, and were not read; see plimsoll status, \
+    and try again, or with a longer --wait";
 
 /// Reads a time. A number without a unit counts milliseconds, as it did before times had units.
 fn wait(text: &str) -> Result<Duration, String> {
@@ -140,6 +145,7 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
     let mut logs = Logs::new(&args.at.topic);
     let mut was_paused = false;
     let mut held_back = HeldBack::new("consume", Some(&args.at.topic));
+    let mut patience = None;
     while left > 0 {
         sink.begin()?;
         let result = logs.open(&mut client, args.group.is_some(), args.offset).and_then(|()| {
@@ -163,8 +169,26 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
                 match idle {
                     None => {}
                     Some(idle) if !args.follow && (!logs.are_several() || idle >= args.wait()) => {
-                        held_back.tell(&mut client);
-                        break;
+                        // A group gets the rest next time. Without one, the output would pass for the whole topic.
+                        let remainder = match args.group {
+                            Some(_) => Remainder::Nothing,
+                            None => logs.remainder(&mut client)?,
+                        };
+                        let patience = *patience.get_or_insert(Patience::begin(args.wait.unwrap_or(Patience::DEFAULT)));
+                        match remainder {
+                            Remainder::Readable => {}
+                            Remainder::HeldBack if patience.pause() => {}
+                            Remainder::HeldBack => {
+                                held_back.tell(&mut client);
+                                return Err(Failure::Refused(HELD_BACK.into()));
+                            }
+                            Remainder::Nothing => {
+                                if args.group.is_some() {
+                                    held_back.tell(&mut client);
+                                }
+                                break;
+                            }
+                        }
                     }
                     Some(_) if logs.are_several() || args.group.is_none() => {
                         thread::sleep(POLL_PAUSE);
@@ -226,7 +250,7 @@ fn round(
     sink: &mut impl Sink,
     left: u64,
     wait: Duration,
-    Log { name: topic, partition, position, is_new }: &mut Log,
+    Log { name: topic, partition, position, is_new, .. }: &mut Log,
 ) -> Result<(u64, bool), Failure> {
     let before = match (*position, &args.group) {
         (Some(position), _) => position,

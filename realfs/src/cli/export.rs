@@ -8,13 +8,14 @@ mod target;
 
 use super::connection::Connection;
 use super::failure::{Failure, complain, exit_code, messages, offsets};
-use super::held_back::HeldBack;
+use super::held_back::{HeldBack, Patience};
 use super::partitions::{self, needs_positions};
 use super::place::TopicAddress;
 use super::positions::{Bound, Ranges, logs_between};
 use super::progress::{self, Unit};
 use super::record::Record;
 use super::scan::{Scan, Stop};
+use super::values;
 use crate::exit;
 use directory::Directory;
 use indicatif::ProgressBar;
@@ -27,6 +28,7 @@ use spool::Spool;
 use std::io::{IsTerminal, Write};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use target::Target;
 
 /// How many messages of a partition are asked for at once, until it is known how many fill a page.
@@ -49,7 +51,8 @@ With --data the files of a stopped broker are read, with its commit log. Damage 
 error, and everything else is written. The export has what a start of the broker would keep: messages that were removed are not in it, \
 and neither is what lies behind a torn tail.
 
-Exit codes: 0 done, 1 the broker answered ERR or the output can't be written, 2 usage, 3 a part can't be read, 5 the data directory is \
+Exit codes: 0 done, 1 the broker answered ERR, messages are held back or the output can't be written, 2 usage, \
+3 a part can't be read, 5 the data directory is \
 in use or has no such topic, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {
     /// Where to begin: an offset, a position such as 2:17 (then only that partition is read), `start`, `end`, or
@@ -69,6 +72,9 @@ pub(crate) struct Args {
     /// Also write whole messages behind a torn tail. None of them was acknowledged DURABLE, and the next start removes them
     #[arg(long, requires = "data")]
     unforced: bool,
+    /// Wait this long for messages that an open transaction or missing copies hold back, and then fail [default: 10s]
+    #[arg(long, value_name = "TIME", value_parser = values::duration, conflicts_with = "data")]
+    wait: Option<Duration>,
     /// Print the summary on standard error as one JSON object
     #[arg(long)]
     json: bool,
@@ -85,7 +91,13 @@ pub(crate) fn run(args: Args) -> i32 {
     match exported {
         Ok(summary) => {
             summary.print(&args);
-            if summary.damage.is_empty() { 0 } else { exit::CORRUPT }
+            if !summary.damage.is_empty() {
+                exit::CORRUPT
+            } else if !summary.stops.is_empty() {
+                exit::REFUSED
+            } else {
+                0
+            }
         }
         Err(Failure::Client(error)) if error.is(Code::Corrupt) => {
             let advice = "stop the broker, and export with --data DIR: this writes everything that can be read";
@@ -104,6 +116,7 @@ pub(super) fn rescue(data: &Path, log: &str, from: u64, output: &Path, connectio
         output: Some(output.into()),
         data: Some(data.into()),
         unforced: false,
+        wait: None,
         json: false,
         at: TopicAddress { topic: log.into(), connection: connection.clone() },
     })
@@ -112,25 +125,31 @@ pub(super) fn rescue(data: &Path, log: &str, from: u64, output: &Path, connectio
 fn online(args: &Args) -> Result<Summary, Failure> {
     let (mut client, topic) = (args.at.connection.connect()?, args.at.topic.as_str());
     let logs = partitions::logs(&mut client, topic)?;
-    let mut scans = Scan::plan(&mut client, logs_between(topic, &logs, args.from, args.to)?, args.from, args.to)?;
+    let requested = logs_between(topic, &logs, args.from, args.to)?;
+    let mut scans = Scan::plan(&mut client, requested, args.from, args.to, args.wait.unwrap_or(Patience::DEFAULT))?;
+    let mut export = Export::open(args, needs_positions(topic, &logs), scans.iter().map(Scan::size).sum())?;
+    read_logs(&mut client, &mut scans, &mut export)?;
+    export.summary.stops = Stop::all(&scans);
+    let summary = export.finish()?;
     // With --json, standard error has only the summary.
-    if !args.json {
+    if !args.json && !summary.stops.is_empty() {
         HeldBack::tell_for_scan(&mut client, "export", topic);
     }
-    let mut export = Export::open(args, needs_positions(topic, &logs), scans.iter().map(Scan::size).sum())?;
-    export.summary.stops = Stop::all(&scans);
-    if let [scan] = &mut scans[..] {
-        read_log(&mut client, scan, &mut export, None)?;
-        return export.finish();
+    Ok(summary)
+}
+
+fn read_logs(client: &mut Client, scans: &mut [Scan], export: &mut Export<'_>) -> Result<(), Failure> {
+    if let [scan] = scans {
+        return read_log(client, scan, export, None);
     }
-    for scan in &mut scans {
+    for scan in scans.iter_mut() {
         scan.messages_per_read = FIRST_PAGE_MESSAGES;
     }
     let mut merge = Merge::new(scans.len());
-    while let Some(line) = merge.pop(|index, page| read_log(&mut client, &mut scans[index], &mut export, Some(page)))? {
+    while let Some(line) = merge.pop(|index, page| read_log(client, &mut scans[index], export, Some(page)))? {
         export.write(&line)?;
     }
-    export.finish()
+    Ok(())
 }
 
 /// Reads until the page is full. Without a page, writes all messages.
@@ -304,7 +323,9 @@ impl Export<'_> {
 
     fn finish(self) -> Result<Summary, Failure> {
         self.bar.finish_and_clear();
-        self.out.finish().map_err(|error| cannot_write(self.args.output.as_deref(), error))?;
+        // An incomplete export must not replace the last complete one.
+        let ended = if self.summary.stops.is_empty() { self.out.finish() } else { self.out.keep_as_partial() };
+        ended.map_err(|error| cannot_write(self.args.output.as_deref(), error))?;
         Ok(self.summary)
     }
 }

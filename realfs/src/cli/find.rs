@@ -2,12 +2,13 @@
 
 use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
-use super::held_back::HeldBack;
+use super::held_back::{HeldBack, Patience};
 use super::partitions::{self, needs_positions};
 use super::place::TopicAddress;
 use super::positions::{Bound, MessageName, logs_between};
 use super::progress::{self, Unit};
 use super::scan::{Scan, Stop};
+use super::values;
 use crate::exit;
 use plimsoll_client::{Delivered, Message};
 use plimsoll_core::engine::format::producers::{Id, id_of_text};
@@ -30,7 +31,8 @@ Reads all durable messages, or those between --from and --to. A time means the f
 at that time or later. For each message that is found, a line is printed: offset (its position, if there are \
 several partitions), time, bytes, key, id. Control characters are escaped.
 
-Exit codes: 0 found, 8 nothing found, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown."
+Exit codes: 0 found, 8 nothing found, 1 the broker answered ERR or messages are held back, 2 usage, \
+6 cannot connect, 7 outcome unknown."
 )]
 pub(crate) struct Args {
     /// The id of the message: a text, as `pub --id` takes it, or PRODUCER:SEQUENCE
@@ -49,6 +51,9 @@ pub(crate) struct Args {
     /// Stop after the first message that is found
     #[arg(long)]
     first: bool,
+    /// Wait this long for messages that an open transaction or missing copies hold back, and then fail [default: 10s]
+    #[arg(long, value_name = "TIME", value_parser = values::duration)]
+    wait: Option<Duration>,
     /// Print one JSON object on each line
     #[arg(long)]
     json: bool,
@@ -97,8 +102,7 @@ fn find(args: &Args) -> Result<u64, Failure> {
     // A key or an id can be in any partition: the topic may have grown, or a publisher may have chosen one.
     let mut logs = logs_between(topic, &logs, args.from, args.to)?;
     let damage = partitions::remove_damaged(&mut client, &mut logs);
-    let mut scans = Scan::plan(&mut client, logs, args.from, args.to)?;
-    HeldBack::tell_for_scan(&mut client, "find", &args.at.topic);
+    let mut scans = Scan::plan(&mut client, logs, args.from, args.to, args.wait.unwrap_or(Patience::DEFAULT))?;
     let progress = progress::begin("find", Unit::Messages, scans.iter().map(Scan::size).sum());
     let mut out = output();
     let mut found = 0;
@@ -119,7 +123,9 @@ fn find(args: &Args) -> Result<u64, Failure> {
     progress.finish_and_clear();
     out.flush()?;
     if let Some(stop) = Stop::describe(&Stop::all(&scans), shows_positions).filter(|_| found == 0 || !args.first) {
-        complain("find", stop);
+        HeldBack::tell_for_scan(&mut client, "find", topic);
+        damage.map_or(Ok(()), Err)?;
+        return Err(Failure::Refused(stop));
     }
     damage.map_or(Ok(()), Err)?;
     if found == 0 {

@@ -1,16 +1,50 @@
 //! Says on standard error which messages wait for an open transaction of Kafka's, or for their copies. Otherwise their
-//! topic looks empty. These are only hints, so errors are ignored.
+//! topic looks empty. These are only hints, so errors are ignored. A command that reads a topic to its end waits for
+//! such messages, and fails without them.
 
 use super::failure::{complain, messages};
 use super::place::Listing;
 use super::transactions::{Blocker, blockers, duration_cell};
-use plimsoll_client::Client;
+use plimsoll_client::{Client, Error};
 use std::collections::{BTreeMap, BTreeSet};
+use std::thread;
 use std::time::{Duration, Instant};
 
 /// A command that goes on waiting asks so often, and names only transactions that are so old.
 const PATIENCE: Duration = Duration::from_secs(5);
 const LINES_MAX: usize = 10;
+
+/// For how long a command still waits for messages that are held back.
+#[derive(Clone, Copy)]
+pub(super) struct Patience {
+    begun: Instant,
+    limit: Duration,
+}
+
+impl Patience {
+    /// Most transactions end within this time, and copies that work are much faster.
+    pub(super) const DEFAULT: Duration = Duration::from_secs(10);
+
+    pub(super) fn begin(limit: Duration) -> Patience {
+        Patience { begun: Instant::now(), limit }
+    }
+
+    /// Sleeps before the next attempt. Returns false if the time is over.
+    pub(super) fn pause(self) -> bool {
+        let has_time = self.begun.elapsed() < self.limit;
+        if has_time {
+            thread::sleep(Duration::from_millis(50));
+        }
+        has_time
+    }
+}
+
+/// Whether an open transaction or missing copies may keep readers from messages below the offset `end`.
+pub(super) fn is_held_back(client: &mut Client, log: &str, end: u64) -> Result<bool, Error> {
+    let status = client.status(Some(log))?;
+    // No message is so young, so the search ends at the first open transaction.
+    Ok(status.replicated.is_some_and(|replicated| replicated < end) || client.find_time(Some(log), i64::MAX)? < end)
+}
 
 /// The hints of one command. None is repeated.
 pub(super) struct HeldBack {

@@ -154,7 +154,7 @@ fn offset_in_redis_id(name: &str) -> Option<u64> {
 
 fn search(client: &mut Client, topic: &str, logs: Vec<Log>, wanted: JobSearch<'_>) -> Result<Vec<JobStep>, Failure> {
     let [start, end] = ["start", "end"].map(|word| word.parse::<Bound>().expect("it is a place"));
-    let scans = Scan::plan(client, logs, start, end)?;
+    let scans = Scan::plan(client, logs, start, end, std::time::Duration::ZERO)?;
     let progress = progress::begin("job", Unit::Messages, scans.iter().map(Scan::size).sum());
     let show_progress = |reached: Position| {
         let read_of = |scan: &Scan| match scan.log.partition.cmp(&reached.partition) {

@@ -1,12 +1,14 @@
 //! Reads a range of each log of a topic, for `find` and `export`.
 
 use super::failure::Failure;
+use super::held_back::{Patience, is_held_back};
 use super::partitions::Log;
 use super::positions::Bound;
 use super::seek::offset_of;
 use indicatif::ProgressBar;
 use plimsoll_client::{Client, Delivered, Error, SeekTo};
 use std::ops::{ControlFlow, Range};
+use std::time::Duration;
 
 /// How many messages are asked for at once. The broker limits the bytes of a reply, so fewer may come.
 const MESSAGES_PER_READ: u64 = 100_000;
@@ -17,14 +19,15 @@ pub(crate) struct Scan {
     /// The number that identifies the log.
     pub(crate) log_number: Option<u64>,
     pub(crate) offsets: Range<u64>,
-    /// An open Kafka transaction makes the offsets end earlier than was asked for.
+    /// The offsets end earlier than was requested, because the next messages are held back.
     is_cut_short: bool,
+    patience: Patience,
     pub(crate) messages_per_read: u64,
     /// The first offset that was not visited.
     next: u64,
 }
 
-/// Where an open Kafka transaction ends a scan.
+/// Where messages that are held back have ended a scan.
 #[derive(serde::Serialize)]
 pub(crate) struct Stop {
     partition: u32,
@@ -32,6 +35,7 @@ pub(crate) struct Stop {
 }
 
 impl Stop {
+    /// Call this after the scans have run.
     pub(crate) fn all(scans: &[Scan]) -> Vec<Stop> {
         let cut_short = scans.iter().filter(|scan| scan.is_cut_short);
         cut_short.map(|scan| Stop { partition: scan.log.partition, offset: scan.offsets.end }).collect()
@@ -45,34 +49,51 @@ impl Stop {
             [Stop { offset, .. }] => format!("from offset {offset} on"),
             _ => format!("at the end of {} partitions", stops.len()),
         };
-        Some(format!("messages {place} wait for an open transaction and were not read (plimsoll transactions)"))
+        let advice = "see plimsoll status, and try again, or with a longer --wait";
+        Some(format!("messages {place} wait for an open transaction or for copies, and were not read; {advice}"))
     }
 }
 
 impl Scan {
     /// All ends are fixed before anything is read. Otherwise `export | import` of one topic would read its own output.
-    pub(crate) fn plan(client: &mut Client, logs: Vec<Log>, from: Bound, to: Bound) -> Result<Vec<Scan>, Error> {
-        let mut scans = Vec::new();
+    /// Messages that are held back are awaited until `patience` has passed, counted from now.
+    pub(crate) fn plan(
+        client: &mut Client,
+        logs: Vec<Log>,
+        from: Bound,
+        to: Bound,
+        patience: Duration,
+    ) -> Result<Vec<Scan>, Error> {
+        let (mut scans, patience) = (Vec::new(), Patience::begin(patience));
         for log in logs {
             let status = client.status(Some(&log.name))?;
-            let from = offset_of(client, &status, from.place)?.max(status.start);
-            let end = offset_of(client, &status, SeekTo::End)?.min(status.durable);
-            let wanted = match to.place {
-                SeekTo::End => status.durable,
-                SeekTo::TimeMs(time_ms) => match client.find_time(Some(&log.name), time_ms)? {
-                    // The search ends at an open transaction too.
-                    found if found < end => found,
-                    _ => status.durable,
-                },
-                place => offset_of(client, &status, place)?.min(status.durable),
+            let has_time = [from, to].iter().any(|bound| matches!(bound.place, SeekTo::TimeMs(_)));
+            let (first, end, is_cut_short) = loop {
+                // The search for a time ends at an open transaction, so a result there says nothing.
+                let searched = if has_time { offset_of(client, &status, SeekTo::End)? } else { status.durable };
+                let first = offset_of(client, &status, from.place)?.max(status.start);
+                let end = match to.place {
+                    SeekTo::End => status.durable,
+                    place => offset_of(client, &status, place)?.min(status.durable),
+                };
+                let is_unknown = |bound: Bound, found: u64| {
+                    matches!(bound.place, SeekTo::TimeMs(_)) && found >= searched && searched < status.durable
+                };
+                if !is_unknown(to, end) && !(is_unknown(from, first) && first < end) {
+                    break (first, end, false);
+                }
+                if !patience.pause() {
+                    break (first, end.min(searched), true);
+                }
             };
             scans.push(Scan {
                 log,
                 log_number: status.log,
-                offsets: from..wanted.min(end),
-                is_cut_short: end < wanted,
+                offsets: first..end,
+                is_cut_short,
+                patience,
                 messages_per_read: MESSAGES_PER_READ,
-                next: from,
+                next: first,
             });
         }
         Ok(scans)
@@ -90,7 +111,7 @@ impl Scan {
         progress: &ProgressBar,
         mut visit: impl FnMut(Delivered<'_>) -> Result<ControlFlow<()>, Failure>,
     ) -> Result<ControlFlow<()>, Failure> {
-        let end = self.offsets.end;
+        let (end, mut is_all_readable) = (self.offsets.end, false);
         while self.next < end {
             let before = self.next;
             let batch = client.read(Some(&self.log.name), before, self.messages_per_read.min(end - before), true)?;
@@ -112,11 +133,20 @@ impl Scan {
                     return Ok(ControlFlow::Break(()));
                 }
             }
-            if self.next == before {
+            progress.inc(self.next - before);
+            if self.next > before {
+                continue;
+            }
+            if is_all_readable {
                 // The rest was removed, or has only markers and aborted records.
                 break;
             }
-            progress.inc(self.next - before);
+            // It may have become readable since the reply, so one more read follows.
+            is_all_readable = !is_held_back(client, &self.log.name, end)?;
+            if !is_all_readable && !self.patience.pause() {
+                (self.offsets.end, self.is_cut_short) = (self.next, true);
+                break;
+            }
         }
         Ok(ControlFlow::Continue(()))
     }

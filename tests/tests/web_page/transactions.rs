@@ -3,6 +3,7 @@
 use super::console::choose;
 use super::kafka_member::{ask, bytes, int, string};
 use super::{answer_to, fits, problems_are};
+use crate::consuming::Shell;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary};
 use plimsoll_tests::web::{Browser, broker_with_page, get, request};
 use serde_json::{Value, json};
@@ -80,17 +81,45 @@ fn commands_say_what_waits_for_a_transaction_also_to_a_user_who_may_only_consume
         assert!(add.output().unwrap().status.success());
     }
     let broker = Broker::start(&data, &["--users", users.to_str().unwrap()]);
-    for words in ["consume", "consume --group g", "queue work q --exec true --wait 10ms", "queue list", "groups"] {
+    for words in
+        ["consume --wait 0s", "consume --group g", "queue work q --exec true --wait 10ms", "queue list", "groups"]
+    {
         let mut command = Command::new(binary());
         command.args(words.split(' ')).args(["--user", "reader"]).env("PLIMSOLL_ADDRESS", broker.address());
         let output = command.env("PLIMSOLL_PASSWORD", "correct horse").output().unwrap();
         let errors = String::from_utf8(output.stderr).unwrap();
         let hint = "the open transaction of shop holds back up to 2 messages of default, from offset 0 on";
-        assert!(output.status.success() && errors.matches(hint).count() == 1, "{words}: {errors}");
+        let code = i32::from(words == "consume --wait 0s");
+        assert!(output.status.code() == Some(code) && errors.matches(hint).count() == 1, "{words}: {errors}");
     }
     let mut other = Connection::open(broker.address());
     other.ask("AUTH other correct horse");
     assert_eq!(other.ask("KAFKATXNS"), "END 0");
+}
+
+#[test]
+fn a_command_that_reads_a_whole_topic_waits_for_an_open_transaction_or_fails() {
+    let shell = Shell::new(&[]);
+    shell.ok("plimsoll export --output lines");
+    begin(shell.ok("echo $PLIMSOLL_ADDRESS").trim(), "shop");
+    shell.ok("plimsoll pub --key k behind");
+    let error = "wait for an open transaction or for copies, and were not read";
+    for range in ["", "--to 4", "--to time=2200-01-01T00:00:00Z"] {
+        assert_eq!(shell.ends(&format!("plimsoll export --wait 0s {range}"), 1, error).lines().count(), 3);
+    }
+    assert_eq!(shell.ok("plimsoll export --to 3").lines().count(), 3);
+    shell.ends("plimsoll export --wait 0s --from time=2200-01-01T00:00:00Z", 1, error);
+    shell.ends("plimsoll export --wait 0s --from 2 --output lines", 1, "from offset 3 on");
+    assert_eq!(shell.ok("wc -l < lines; wc -l < lines.partial"), "3\n1\n");
+    shell.ends("plimsoll find --key k --wait 0s", 1, error);
+    assert_eq!(shell.ends("plimsoll consume --wait 0s", 1, error), "one\ntwo\nthree\n");
+
+    shell.ok("plimsoll export --wait 10m --output lines & export=$!
+        plimsoll find --key k --wait 10m & find=$!
+        plimsoll consume --wait 10m > consumed & consume=$!
+        until grep -q three consumed; do sleep 0.05; done
+        plimsoll transactions shop --abort --yes && wait $export && wait $find && wait $consume");
+    assert_eq!(shell.ok("wc -l < lines; cat consumed"), "4\none\ntwo\nthree\nbehind\n");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The logs that `consume` reads in turn: a topic, or all its partitions.
 
 use super::super::failure::Failure;
+use super::super::held_back::is_held_back;
 use super::super::partitions;
 use super::super::positions::MessageName;
 use plimsoll_client::{Client, Error};
@@ -25,6 +26,23 @@ pub(super) struct Log {
     pub(super) position: Option<u64>,
     /// It was added to its topic while the command ran.
     pub(super) is_new: bool,
+    /// The offset that the command has to reach before it ends. `None`: it has not yet run out of messages.
+    goal: Option<u64>,
+}
+
+impl Log {
+    fn new(name: String, partition: u32, position: Option<u64>, is_new: bool) -> Log {
+        Log { name, partition, position, is_new, goal: None }
+    }
+}
+
+/// What is left when no log has a message.
+#[derive(PartialEq, Eq)]
+pub(super) enum Remainder {
+    Nothing,
+    /// Messages may have become readable since the last reply.
+    Readable,
+    HeldBack,
 }
 
 impl Logs {
@@ -45,11 +63,11 @@ impl Logs {
         }
         if let Some(from) = from {
             let log = from.log(&self.topic, &partitions::logs(client, &self.topic)?)?.clone();
-            self.all.push(Log { name: log.name, partition: log.partition, position: Some(from.offset), is_new: false });
+            self.all.push(Log::new(log.name, log.partition, Some(from.offset), false));
             self.is_fixed = true;
         } else if has_group && client.has_partitions()? {
             // The broker takes the partitions in turn.
-            self.all.push(Log { name: self.topic.clone(), partition: 0, position: None, is_new: false });
+            self.all.push(Log::new(self.topic.clone(), 0, None, false));
         } else {
             self.look_for_more(client)?;
         }
@@ -76,6 +94,31 @@ impl Logs {
         (self.idle.0 > 0 && self.idle.0.is_multiple_of(self.all.len())).then(|| self.idle.1.elapsed())
     }
 
+    /// Compares what was read with what was durable at the first call. Later messages don't count, or a busy topic would
+    /// never let the command end.
+    pub(super) fn remainder(&mut self, client: &mut Client) -> Result<Remainder, Error> {
+        let mut remainder = Remainder::Nothing;
+        for log in &mut self.all {
+            let goal = match log.goal {
+                Some(goal) => goal,
+                None => *log.goal.insert(client.status(Some(&log.name))?.durable),
+            };
+            if log.position.unwrap_or(0) >= goal {
+                continue;
+            }
+            if is_held_back(client, &log.name, goal)? {
+                remainder = Remainder::HeldBack;
+            } else {
+                // What the next read does not bring was removed, or is markers and aborted records.
+                log.goal = Some(0);
+                if remainder == Remainder::Nothing {
+                    remainder = Remainder::Readable;
+                }
+            }
+        }
+        Ok(remainder)
+    }
+
     /// Adds the partitions that are new. Returns whether there are any.
     pub(super) fn look_for_more(&mut self, client: &mut Client) -> Result<bool, Error> {
         let (logs, known) = (partitions::logs(client, &self.topic)?, self.all.len());
@@ -88,7 +131,7 @@ impl Logs {
         }
         for log in logs {
             if self.all.iter().all(|known| known.name != log.name) {
-                self.all.push(Log { name: log.name, partition: log.partition, position: None, is_new: known > 0 });
+                self.all.push(Log::new(log.name, log.partition, None, known > 0));
             }
         }
         self.idle.0 = 0;

@@ -20,6 +20,8 @@ struct Replacement {
     file: File,
     partial: PathBuf,
     path: PathBuf,
+    /// It stays under its temporary name.
+    is_kept: bool,
 }
 
 impl Target {
@@ -40,7 +42,7 @@ impl Target {
         let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&partial)?;
         // The export is still of use to a user who may not give it to the former owner.
         let _ = keep_readers(&path, &file);
-        let replacement = Replacement { file: file.try_clone()?, partial: partial.into(), path };
+        let replacement = Replacement { file: file.try_clone()?, partial: partial.into(), path, is_kept: false };
         Ok(target(Box::new(file), Some(replacement)))
     }
 
@@ -48,11 +50,19 @@ impl Target {
     /// nothing.
     pub(super) fn finish(mut self) -> io::Result<()> {
         self.out.flush()?;
-        let Some(Replacement { file, partial, path }) = &self.replacement else { return Ok(()) };
+        let Some(Replacement { file, partial, path, .. }) = &self.replacement else { return Ok(()) };
         file.sync_all()?;
         fs::rename(partial, path)?;
         let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
         File::open(dir)?.sync_all()
+    }
+
+    /// Ends an export that lacks messages. A file does not get its name.
+    pub(super) fn keep_as_partial(mut self) -> io::Result<()> {
+        if let Some(replacement) = &mut self.replacement {
+            replacement.is_kept = true;
+        }
+        self.out.flush()
     }
 }
 
@@ -76,6 +86,8 @@ impl Write for Target {
 impl Drop for Replacement {
     fn drop(&mut self) {
         // After `finish` there is no file of this name any more.
-        let _ = fs::remove_file(&self.partial);
+        if !self.is_kept {
+            let _ = fs::remove_file(&self.partial);
+        }
     }
 }
