@@ -178,3 +178,58 @@ fn without_a_broker_the_data_directory_is_copied() {
     assert_eq!(entries(&restored), ["LOCK", "plimsoll.toml", "topics"]);
     assert_eq!(Broker::start(&restored, &[]).read_all(None), [b"precious"]);
 }
+
+/// Starts a broker, publishes a message, and makes a backup. Returns what [`plimsoll`] does.
+fn publish_and_back_up(data: &Path, flags: &[&str], backups: &Path) -> (i32, String) {
+    let broker = Broker::start(data, flags);
+    done(&["pub", "precious", "--address", broker.address()]);
+    let result = plimsoll(&["backup", "--keep", "1", "--address", broker.address(), shown(backups)]);
+    assert!(broker.stop().success());
+    result
+}
+
+#[test]
+fn another_broker_replaces_no_backup() {
+    let scratch = tempfile::tempdir().expect("a temporary directory");
+    let [data, other, backups, own] = ["data", "other", "backups", "own"].map(|name| scratch.path().join(name));
+    assert_eq!(publish_and_back_up(&data, &[], &backups).0, 0);
+    let before = plimsoll_tests::contents(&backups);
+    let running = publish_and_back_up(&other, &[], &backups);
+    for (code, text) in [running, plimsoll(&["backup", "--data", shown(&other), shown(&backups)])] {
+        assert!(code == 5 && text.contains("has the backups of another broker"), "{code} {text}");
+    }
+    assert!(plimsoll_tests::contents(&backups) == before);
+
+    // An earlier version has mixed them. Each broker replaces only its own.
+    done(&["backup", "--data", shown(&other), shown(&own)]);
+    fs::rename(own.join("000001"), backups.join("000002")).expect("a backup");
+    let (code, text) = publish_and_back_up(&other, &[], &backups);
+    assert!(code == 0 && text.contains("000001 is of another broker, and stays"), "{code} {text}");
+    assert_eq!(entries(&backups), ["000001", "000003", "LOCK"]);
+}
+
+#[test]
+fn it_is_the_same_broker_after_a_start_from_a_copy_a_restore_and_a_repair() {
+    let scratch = tempfile::tempdir().expect("a temporary directory");
+    let [data, copy, restored, backups] = ["data", "copy", "restored", "backups"].map(|name| scratch.path().join(name));
+    let with_copy = ["--copy", shown(&copy)];
+    let broker = Broker::start(&data, &with_copy);
+    broker.wait_for_line("COPIES needed=2 complete=2");
+    assert!(broker.stop().success());
+    let replaces_the_last = |data: &Path, flags: &[&str], name: &str| {
+        let (code, text) = publish_and_back_up(data, flags, &backups);
+        assert!(code == 0 && entries(&backups) == [name, "LOCK"], "{code} {text}");
+    };
+    replaces_the_last(&data, &with_copy, "000001");
+    fs::remove_dir_all(&data).expect("a directory");
+    replaces_the_last(&data, &with_copy, "000002");
+    done(&["restore", shown(&backups), shown(&restored)]);
+    replaces_the_last(&restored, &[], "000003");
+
+    // Without these files nothing has the id of the only log.
+    for file in ["default/topic.toml", "default/watermark", ".history", ".history.spare"] {
+        fs::remove_file(restored.join("topics").join(file)).expect("a file");
+    }
+    done(&["repair", shown(&restored), "--in-place"]);
+    replaces_the_last(&restored, &[], "000004");
+}

@@ -13,6 +13,7 @@
 
 mod check;
 mod copy;
+mod identity;
 
 pub(super) use check::damage_in;
 pub(super) use copy::{Copier, DirectoryContents, Pace, cannot, force_dir, held_in};
@@ -48,7 +49,8 @@ Examples:
 
 A backup has all messages that were DURABLE at one moment, and the groups and work queues of the same moment. It is a data \
 directory of its own: /mnt/backup/000001, 000002 and so on. Only segments that are new since the last backup are copied. Then \
-the whole backup is read back. If it is damaged, it stays, and no older one is removed.
+the whole backup is read back. If it is damaged, it stays, and no older one is removed. A directory with the \
+backups of another broker is refused.
 
 Run it on the broker's machine, as the user that runs the broker. If it is interrupted, the older backups stay as they are.
 
@@ -186,8 +188,10 @@ fn make(
             fs::remove_dir_all(&path).map_err(cannot("remove", &path))?;
         }
     }
-    let before = backups(dir)?;
-    let (number, last) = before.last().map_or((0, None), |(number, path)| (*number, Some(path)));
+    let all = backups(dir)?;
+    let number = all.last().map_or(0, |(number, _)| *number);
+    let before = own_backups(all, data, dir)?;
+    let last = before.last().map(|(_, path)| path);
     let path = dir.join(format!("{:06}", number + 1));
     let growing = unfinished(&path);
     let owner = owner_of_backup(data, dir)?;
@@ -225,6 +229,28 @@ fn make(
     }
     let held = held_in(&path)?;
     Ok(BackupResult { path, held, copied: copier.copied, linked: copier.linked })
+}
+
+/// The backups of the broker that has `data`. Only these may be removed. Fails if all are of another broker: one that
+/// has started empty by mistake would otherwise replace them one by one.
+fn own_backups(all: Vec<(u64, PathBuf)>, data: &Path, dir: &Path) -> Result<Vec<(u64, PathBuf)>, Failure> {
+    let (others, own): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|(_, path)| identity::is_of_other_broker(path, data));
+    if let Some((_, other)) = others.last() {
+        if own.is_empty() {
+            return Err(Failure::Directory(format!(
+                "{} has the backups of another broker, so nothing was changed; if this broker has lost its data, \
+                 restore it from there, and otherwise name another directory",
+                dir.display()
+            )));
+        }
+        // Earlier versions mixed them.
+        complain(
+            "backup",
+            format_args!("warning: {} is of another broker, and stays until you remove it", other.display()),
+        );
+    }
+    Ok(own)
 }
 
 /// If the broker's user owns the directory of the backups, it must be able to remove one that root has made. Nobody else gets the messages.
