@@ -221,13 +221,37 @@ fn the_healthy_partitions_are_searched_and_listed() {
 }
 
 #[test]
-fn growing_warns_of_what_needs_a_key_to_stay_in_its_partition() {
-    let shell = Shell::empty(&[]);
-    shell.ok("plimsoll topic create t --compact yes && plimsoll queue create q @t --order key");
-    assert_eq!(shell.ok("plimsoll topic alter t --partitions 2 2>&1"), "altered t\n");
-    let told = shell.ok("plimsoll pub @t a --key k && plimsoll topic alter t --partitions 3 2>&1");
-    assert!(told.contains("may not remove the old value") && told.contains("new jobs of q can overtake"), "{told}");
-    assert_eq!(shell.ok("plimsoll topic alter t --partitions 3 2>&1"), "altered t\n");
+fn a_topic_does_not_grow_while_a_key_must_stay_in_its_partition() {
+    let shell = Shell::empty(&["--compact", "yes"]);
+    shell.ok("plimsoll topic create values && plimsoll topic create jobs --compact no");
+    shell.ok("plimsoll queue create q @jobs --order key");
+    for (topic, harm) in [("values", "never remove their old values"), ("jobs", "new jobs of q would overtake")] {
+        let grow = format!("plimsoll topic alter {topic} --partitions");
+        shell.ok(&format!("{grow} 2 && plimsoll pub @{topic} a --key k"));
+        shell.ends(&format!("{grow} 3"), 1, harm);
+        // It still has two, and to repeat that number is no growth.
+        shell.ok(&format!("{grow} 2 && {grow} 3 --force && plimsoll pub '@{topic}#2' b"));
+    }
+    shell.ok("plimsoll queue work q @jobs --count 2 --exec true && plimsoll topic alter jobs --partitions 4");
+}
+
+#[test]
+fn the_api_and_the_page_grow_a_compacted_topic_only_by_force() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = plimsoll_tests::web::broker_with_page(data.path(), &["--compact", "yes"]);
+    for words in ["topic create t", "pub @t a --key k"] {
+        assert!(plimsoll_tests::broker::run(words.split(' ').chain(["--address", broker.address()])).status.success());
+    }
+    for (line, fields) in [
+        ("PATCH /v1/topics/t", r#""settings": {"partitions": 2}"#),
+        ("POST /api/alter-topic", r#""topic": "t", "settings": {"partitions": "3"}"#),
+    ] {
+        let headers = [("Content-Type", "application/json")];
+        let send = |body: String| plimsoll_tests::web::request(&page, line, &headers, &body);
+        let (status, _, text) = send(format!("{{{fields}}}"));
+        assert!(status == 400 && text.contains("or force the growth"), "{line}: {status} {text}");
+        assert_eq!(send(format!(r#"{{{fields}, "force": true}}"#)).0, 200, "{line}");
+    }
 }
 
 #[test]

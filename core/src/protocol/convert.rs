@@ -65,7 +65,9 @@ fn for_topic(topic: TopicRef, command: TopicCommand) -> Request {
     let name = String::from(name_of(&topic));
     match command {
         TopicCommand::Create { settings } => Request::Create { topic: name, settings: Box::new((*settings).into()) },
-        TopicCommand::Alter { change } => Request::Alter { topic: name, change: Box::new((*change).into()) },
+        TopicCommand::Alter { change, is_forced: false } => {
+            Request::Alter { topic: name, change: Box::new((*change).into()) }
+        }
         TopicCommand::DeleteTopic { covers_dead_letters: false } => Request::Delete { topic: name, group: None },
         TopicCommand::ListSettings => Request::Settings { topic },
         command => opaque(engine::Request::Topic { topic, command }),

@@ -192,8 +192,16 @@ requests! {
     }
 
     /// Changes settings of a topic. The value `default` removes a setting from the topic; the broker's default applies again.
+    ///
+    /// The broker refuses more partitions while the topic is compacted and has messages, or while a work queue with
+    /// `order=key` has unfinished jobs.
     fn alter(topic: &str, settings: &[(&str, String)]) -> () {
         ask("ALTER", Some(topic), &setting_words(settings), "ALTERED ", is(topic.to_owned()))
+    }
+
+    /// As `alter`, but the topic grows even if that breaks compaction or the order of keys.
+    fn force_alter(topic: &str, settings: &[(&str, String)]) -> () {
+        ask("ALTER", Some(topic), &[vec![Word::Text("force")], setting_words(settings)].concat(), "ALTERED ", is(topic.to_owned()))
     }
 
     /// The settings of a topic: name, value, and where the value comes from (`topic`, `broker` or `default`).

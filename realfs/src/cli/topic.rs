@@ -15,7 +15,6 @@ use plimsoll_client::{Cause, Client, Error};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::scripts::REDRIVE_QUEUE;
 use plimsoll_core::engine::settings::{Definition, Setting, Settings};
-use std::collections::BTreeSet;
 use std::io::Write;
 
 /// Create, change, show, empty and delete topics
@@ -63,6 +62,9 @@ struct AlterArgs {
     topic: String,
     #[command(flatten)]
     words: Words,
+    /// Add partitions even if that breaks compaction, or the order of unfinished jobs in a queue with --order key
+    #[arg(long)]
+    force: bool,
     #[command(flatten)]
     connection: Connection,
 }
@@ -233,11 +235,13 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
     let sets_partitions = args.words.0.iter().any(|(name, _)| counts.contains(name));
     let count_before = if sets_partitions { client.partitions(&args.topic)?.len() } else { 0 };
     let had_priorities = sets_partitions && has_priorities(&mut client, &args.topic)?;
-    client.alter(&args.topic, &args.words.0)?;
+    match args.force {
+        true => client.force_alter(&args.topic, &args.words.0)?,
+        false => client.alter(&args.topic, &args.words.0)?,
+    }
     if sets_partitions {
         let logs = client.partitions(&args.topic)?;
         if logs.len() > count_before {
-            warn_of_moved_keys(&mut client, &args.topic, &logs[..count_before])?;
             warn_of_new_dead_letter_logs(&mut client, &args.topic, &logs[count_before]);
         }
         warn_of_missing_queues(&mut client, &args.topic)?;
@@ -253,32 +257,6 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
         }
     }
     say(format_args!("altered {}", args.topic))
-}
-
-/// Compaction and `--order key` work within a partition, and after a growth a key can be in two.
-fn warn_of_moved_keys(client: &mut Client, topic: &str, old_logs: &[String]) -> Result<(), Error> {
-    let warn =
-        |effect: &str| complain("topic alter", format_args!("warning: keys move to other partitions, so {effect}"));
-    let (mut has_messages, mut ordered_queues) = (false, BTreeSet::new());
-    for log in old_logs {
-        let status = client.status(Some(log))?;
-        has_messages |= status.start < status.next;
-        for queue in client.queues(Some(log))? {
-            let has_jobs = queue.ready + queue.blocked + queue.scheduled + queue.pending > 0;
-            // This is only for a hint, so an error is ignored.
-            let settings = client.configure(Some(log), &queue.group, &[]).unwrap_or_default();
-            if has_jobs && settings.iter().any(|(name, value)| name == "order" && value == "key") {
-                ordered_queues.insert(queue.group);
-            }
-        }
-    }
-    if has_messages && client.settings(Some(topic))?.iter().any(|(name, value, _)| name == "compact" && value != "no") {
-        warn("a new value or tombstone may not remove the old value; to mend that, export and import into a new topic");
-    }
-    for queue in ordered_queues {
-        warn(&format!("new jobs of {queue} can overtake open ones of their key; let those finish before you publish"));
-    }
-    Ok(())
 }
 
 /// Redis's consumers read a stream through a work queue, and a stream is only one log of the dead letters.

@@ -27,6 +27,9 @@ struct Named {
 struct Change {
     topic: String,
     settings: BTreeMap<String, String>,
+    /// The topic may grow even if that does harm.
+    #[serde(default)]
+    force: bool,
 }
 
 /// `/api/settings`.
@@ -65,7 +68,7 @@ pub(super) async fn create(call: PageCall) -> Result<Done, Refusal> {
 pub(super) async fn alter(call: PageCall) -> Result<Done, Refusal> {
     let change: Change = call.body()?;
     let settings = change.parsed()?;
-    call.actions().alter_topic(&change.topic, &settings).await?;
+    call.actions().alter_topic(&change.topic, &settings, change.force).await?;
     Ok(done(change.topic, settings))
 }
 

@@ -210,7 +210,7 @@ fn on_topic(topic: &str, plan: TopicPlan, op: TopicOp) -> String {
             let visible = if plan.shows_only_replicated { " visible=replicated" } else { "" };
             format!("CREATE @{topic} partitions={partitions} roll-ms={roll_ms} compact={compact}{retention}{visible}")
         }
-        TopicOp::Grow { partitions } => format!("ALTER @{topic} partitions={partitions}"),
+        TopicOp::Grow { partitions } => format!("ALTER @{topic} force partitions={partitions}"),
         TopicOp::Alter { value } => format!("ALTER @{topic} dedup-texts={value}"),
         TopicOp::SetKafkaConfig { .. } => unreachable!("only Kafka has it"),
         TopicOp::Delete => format!("DELETE @{topic}"),

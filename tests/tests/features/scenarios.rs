@@ -178,7 +178,7 @@ fn a_topic_grows_with_its_queue_and_its_failed_jobs(cell: &mut Cell<'_>) {
     let before = cell.fill("a");
     cell.fail(before.len());
     cell.partitions += 1;
-    cell.witness.ask(&format!("ALTER @{} partitions={}", cell.topic, cell.partitions));
+    cell.witness.ask(&format!("ALTER @{} force partitions={}", cell.topic, cell.partitions));
     // One failure makes a dead letter only if the new partition has the settings of the queue.
     let after = cell.fill("b");
     cell.fail(after.len());

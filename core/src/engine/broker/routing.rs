@@ -235,8 +235,11 @@ impl Broker {
             TopicCommand::Alter { .. } | TopicCommand::DeleteTopic { .. } if name == layout::KAFKA_COMMITS => {
                 Err(only_for_commits())
             }
-            TopicCommand::Alter { change } => {
+            TopicCommand::Alter { change, is_forced } => {
                 let change = &partitions.align_priorities(name, **change)?;
+                if !is_forced {
+                    partitions.check_keys_can_move(cx, name, change)?;
+                }
                 match catalogue.alter(cx, partitions, op, name, change)? {
                     Some(wait) => Ok(wait),
                     None => Ok(partitions.named_mut(name).expect("it was checked").alter(cx, op, change)),

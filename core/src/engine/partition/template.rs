@@ -1,14 +1,19 @@
 //! Which work queues and ordered groups belong to a whole topic: those that all its partitions have, and the queues
-//! that were created by the topic's name. The others keep their scope.
+//! that were created by the topic's name. The others keep their scope. This decides what a growth copies, and whether it
+//! does harm.
 
 use super::{Partition, Partitions};
 use crate::engine::api::{GroupCommand, QueueCommand, Request};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
+use crate::engine::log::defaults;
 use crate::engine::operation::{Outcome, WakeCondition};
 use crate::engine::ordered::OrderedSet;
+use crate::engine::settings::{Change, Setting};
 use crate::engine::topic::{QueueTemplate, Template};
+use alloc::format;
 use alloc::vec::Vec;
 
 impl Partitions {
@@ -39,6 +44,41 @@ impl Partitions {
             }
         }
         template
+    }
+
+    /// Fails if this change adds partitions while a key must stay in its own. Compaction and `order=key` work within a
+    /// partition, and after a growth most keys go to another one.
+    pub(crate) fn check_keys_can_move(&self, cx: &Context, topic: &str, change: &Change) -> Result<(), RequestError> {
+        let Some(first) = self.of_topic(topic).next() else { return Ok(()) };
+        let settings = change.apply(first.toml().settings);
+        if settings.partitions() <= first.count() {
+            return Ok(());
+        }
+        let refused = |harm: &str| {
+            let message = format!(
+                "topic {topic} was not changed, because more partitions would move its keys: {harm}, or force the growth"
+            );
+            Err(RequestError::new(Code::BadRequest, message))
+        };
+        let is_compacted = defaults::policy(topic, &settings, &cx.config).get(Setting::Compact) > 0;
+        for partition in self.of_topic(topic) {
+            cx.io.spend(meter::TOPIC);
+            let log = partition.log();
+            if is_compacted && log.start() < log.next() {
+                return refused(
+                    "compaction would never remove their old values; export it and import into a new topic",
+                );
+            }
+            for queue in partition.queues.by_name().filter(|queue| queue.is_ordered()) {
+                let jobs = queue.status(cx, &partition.topic);
+                // A queue does not count jobs that are not durable yet, or wait for a transaction.
+                if jobs.ready + jobs.pending + jobs.scheduled + jobs.blocked > 0 || log.decided_end() < log.next() {
+                    let name = jobs.group;
+                    return refused(&format!("new jobs of {name} would overtake unfinished ones; let those finish"));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// While a topic grows, the requests that would change its template wait.

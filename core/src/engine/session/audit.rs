@@ -165,7 +165,7 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
         }
         Request::Topic { command: TopicCommand::DeleteTopic { .. }, .. } => Vec::new(),
         Request::Group { group, command: GroupCommand::DeleteGroup, .. } => Vec::from([("group", text(group))]),
-        Request::Topic { command: TopicCommand::Alter { change }, .. } => {
+        Request::Topic { command: TopicCommand::Alter { change, .. }, .. } => {
             Vec::from([("settings", FieldValue::Text(change.show()))])
         }
         Request::Queue { group, command: QueueCommand::Configure { change }, .. } if !change.is_empty() => {

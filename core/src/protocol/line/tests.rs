@@ -476,7 +476,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("CREATE @a roll-ms=1 roll-ms=1\n", BadRequest, "roll-ms stands there twice"),
         ("CREATE @a on-full=\x07\n", BadRequest, r"on-full must be reject or drop-oldest, not '\x07'"),
         ("ALTER t roll-ms=1\n", BadRequest, "the topic is missing; expected ALTER @topic"),
-        ("ALTER @t\n", BadRequest, "a setting is missing; expected ALTER @topic <setting>=<value>|default"),
+        ("ALTER @t\n", BadRequest, "a setting is missing; expected ALTER @topic [force] <setting>=<value>|default"),
         ("SETTINGS t\n", BadRequest, "'t' is one word too many"),
         ("SNAPSHOT @t\n", BadRequest, "'@t' is not END; expected SNAPSHOT [END]"),
         ("PING x\n", BadRequest, "'x' is one word too many; expected PING"),

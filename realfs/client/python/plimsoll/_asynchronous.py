@@ -318,9 +318,12 @@ class AsyncClient(BaseClient[TaskDriver]):
         """Creates a topic. A setting is written with `_`: `retain_ms=3_600_000`."""
         return await self._ask(requests.create(topic, settings))
 
-    async def alter(self, topic: str, **settings: Setting) -> None:
-        """Changes settings of a topic. `"default"` takes one back."""
-        return await self._ask(requests.alter(topic, settings))
+    async def alter(self, topic: str, *, force: bool = False, **settings: Setting) -> None:
+        """Changes settings of a topic. `"default"` takes one back.
+
+        More partitions need `force` while they would break compaction, or the order of a queue's unfinished jobs.
+        """
+        return await self._ask(requests.alter(topic, settings, force))
 
     async def delete(self, topic: str, group: str | None = None) -> None:
         """Deletes a topic with its messages and groups, or one of its groups."""

@@ -423,9 +423,12 @@ class Client(BaseClient[ThreadDriver]):
         """Creates a topic. A setting is written with `_`: `retain_ms=3_600_000`."""
         return self._ask(requests.create(topic, settings))
 
-    def alter(self, topic: str, **settings: Setting) -> None:
-        """Changes settings of a topic. `"default"` takes one back."""
-        return self._ask(requests.alter(topic, settings))
+    def alter(self, topic: str, *, force: bool = False, **settings: Setting) -> None:
+        """Changes settings of a topic. `"default"` takes one back.
+
+        More partitions need `force` while they would break compaction, or the order of a queue's unfinished jobs.
+        """
+        return self._ask(requests.alter(topic, settings, force))
 
     def delete(self, topic: str, group: str | None = None) -> None:
         """Deletes a topic with its messages and groups, or one of its groups."""

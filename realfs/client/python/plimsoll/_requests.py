@@ -252,8 +252,8 @@ def create(topic: str, settings: Mapping[str, Setting]) -> Request[None]:
     return ask("CREATE", topic, _words(settings), "CREATED ", lambda _: None)
 
 
-def alter(topic: str, settings: Mapping[str, Setting]) -> Request[None]:
-    return ask("ALTER", topic, _words(settings), "ALTERED ", lambda _: None)
+def alter(topic: str, settings: Mapping[str, Setting], force: bool) -> Request[None]:
+    return ask("ALTER", topic, [*(["force"] if force else []), *_words(settings)], "ALTERED ", lambda _: None)
 
 
 def delete(topic: str, group: str | None) -> Request[None]:

@@ -152,6 +152,14 @@ class Blocking(Case):
         self.assertEqual(client.cancel("q", *jobs[::2], topic="t"), len(KEYS))
         self.assertEqual(positions(pages(client.scheduled)), sorted(positions(jobs[1::2])))
 
+    def test_a_compacted_topic_with_messages_grows_only_by_force(self):
+        client = self.topic(1)
+        client.alter("t", compact="yes")
+        fill(client)
+        self.assertRaisesRegex(Refused, "force the growth", client.alter, "t", partitions=3)
+        client.alter("t", force=True, partitions=3)
+        self.assertEqual(len(client.partitions("t")), 3)
+
     def test_a_failed_job_keeps_its_name(self):
         client = self.topic(1)
         client.create_queue("q", topic="t", max_deliveries=1)

@@ -98,8 +98,17 @@ impl Actions<'_> {
         Ok(())
     }
 
-    pub(crate) async fn alter_topic(self, topic: &str, settings: &[(&str, String)]) -> Result<(), Refusal> {
-        self.client(Scope::Topic).await?.alter(topic, settings).await?;
+    pub(crate) async fn alter_topic(
+        self,
+        topic: &str,
+        settings: &[(&str, String)],
+        is_forced: bool,
+    ) -> Result<(), Refusal> {
+        let mut client = self.client(Scope::Topic).await?;
+        match is_forced {
+            true => client.force_alter(topic, settings).await?,
+            false => client.alter(topic, settings).await?,
+        }
         Ok(())
     }
 

@@ -166,6 +166,9 @@ struct Alter {
     #[serde(default)]
     #[schema(required = true, schema_with = changes_schema)]
     settings: Settings,
+    /// Add partitions even if that breaks compaction, or the order of a queue's unfinished jobs.
+    #[serde(default)]
+    force: bool,
 }
 
 fn changes_schema() -> RefOr<Schema> {
@@ -180,9 +183,9 @@ pub(super) struct Altered {
 /// Change settings of a topic
 #[utoipa::path(patch, path = "/v1/topics/{topic}", operation_id = "alterTopic", request_body = Alter)]
 pub(super) async fn alter(call: Call) -> Result<Json<Altered>, Refusal> {
-    let Alter { settings } = call.body()?;
+    let Alter { settings, force } = call.body()?;
     call.actions().sign_in().await?;
-    call.actions().alter_topic(&call.names[0], &pairs(&settings.0)?).await.map_err(settings_refusal)?;
+    call.actions().alter_topic(&call.names[0], &pairs(&settings.0)?, force).await.map_err(settings_refusal)?;
     Ok(Json::new(&Altered { altered: call.names[0].clone() }))
 }
 

@@ -13,9 +13,7 @@ import { address, button, choice, confirmed, el, entered, field, note, questionF
 const REMOVES = "Messages that the new value removes can't be restored.";
 /** For the settings whose change can't be undone. @type {Record<string, string>} */
 const WARNINGS = {
-  partitions: "Keys then go to other partitions, so a new message can overtake an older one with its key, "
-    + "even in a work queue with order=key. In a compacted topic, a new value or a tombstone no longer removes "
-    + "the old value of a key that has moved.",
+  partitions: "Keys then go to other partitions, so a new message can overtake an older one with its key.",
   priorities: "Each partition becomes a priority, and there can never be fewer.",
   "retain-ms": REMOVES, "retain-bytes": REMOVES, "retain-consumed": REMOVES,
   "capacity-bytes": REMOVES, "on-full": REMOVES, compact: REMOVES,
@@ -46,7 +44,8 @@ export const createButton = () => button("Create topic", "create", () => {
 function askToChange(topic, { name, label, value, help, words, syntax }) {
   const options = [...words, "default"].map((word) => [word, word]);
   const input = words.length ? choice("Value", "value", options, value) : field("Value", "value", { value });
-  const fields = questionForm(input);
+  const force = choice("If that breaks compaction or order=key", "force", [["", "refuse"], ["yes", "force it"]]);
+  const fields = name === "partitions" ? questionForm(input, force) : questionForm(input);
   const examples = syntax.replace("TIME", "a time such as 90s or 7d").replace("BYTES", "a size such as 64MiB")
     .replace("N", "a number").replaceAll("|", ", ");
   const canOnlyGrow = name === "partitions" || name === "priorities";
@@ -55,7 +54,8 @@ function askToChange(topic, { name, label, value, help, words, syntax }) {
     title: `Change ${label} of ${topic}`, yes: "Save", danger: name in WARNINGS,
     body: [help, fields, words.length ? "" : hint, WARNINGS[name]].filter(Boolean),
     act: async () => {
-      await api("alter-topic", { topic, settings: { [name]: entered(fields).value ?? "" } });
+      const given = entered(fields);
+      await api("alter-topic", { topic, settings: { [name]: given.value ?? "" }, force: "force" in given });
       return `${label} was changed.`;
     },
   });

@@ -17,7 +17,8 @@ commands! {
 
     Create { settings: Box<Settings> } verb "CREATE", needs Manage;
 
-    Alter { change: Box<Change> } verb "ALTER", needs Manage, changes true;
+    /// `is_forced`: the topic may grow even if that breaks compaction or the order of keys.
+    Alter { change: Box<Change>, is_forced: bool } verb "ALTER", needs Manage, changes true;
 
     /// `covers_dead_letters`: a name such as `orders.dead` stands for all its logs, even without `ENABLE partitions`.
     DeleteTopic { covers_dead_letters: bool } verb "DELETE", needs Manage, changes true;

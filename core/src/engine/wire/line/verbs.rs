@@ -261,12 +261,13 @@ static VERBS: [(Verb, Read); 51] = [
         let (topic, change) = (Some(words.named_topic()?.into()), words.change()?);
         Ok(command::Create { topic, settings: Box::new(change.apply(Settings::NONE)) }.into())
     }),
-    (Verb { name: "ALTER", usage: "ALTER @topic <setting>=<value>|default …" }, |words| {
-        let (topic, change) = (Some(words.named_topic()?.into()), words.change()?);
+    (Verb { name: "ALTER", usage: "ALTER @topic [force] <setting>=<value>|default …" }, |words| {
+        let (topic, is_forced) = (Some(words.named_topic()?.into()), words.takes("force"));
+        let change = words.change()?;
         if change.is_empty() {
             return Err(words.wrong(format_args!("a setting is missing")));
         }
-        Ok(command::Alter { topic, change: Box::new(change) }.into())
+        Ok(command::Alter { topic, change: Box::new(change), is_forced }.into())
     }),
     (Verb { name: "SETTINGS", usage: "SETTINGS [@topic]" }, |words| {
         Ok(command::ListSettings { topic: words.topic()? }.into())

@@ -93,5 +93,6 @@ async fn grow(
     }
     let mut change = Box::<Change>::default();
     change.add(Setting::Partitions, Some(count.into()));
-    exchange.command(command::Alter { topic: Some((*escaped).into()), change }).await
+    // Kafka grows any topic, and the request has no field to confirm that.
+    exchange.command(command::Alter { topic: Some((*escaped).into()), change, is_forced: true }).await
 }
