@@ -68,7 +68,7 @@ fn p22_the_operator_can_give_up_a_damaged_job() {
 fn p7_a_damaged_job_stops_no_other_partition_and_no_queue_without_an_order() {
     let mut k = with_damaged_job();
     k.expect("RESERVE @t plain 9 0 9000", "MSG 0 open | MSG 2 sent | END 2");
-    k.expect("ALTER @t partitions=2\nPUB @t#1 DURABLE other", "ALTERED t | OK 0 DURABLE");
+    k.expect("ALTER @t force partitions=2\nPUB @t#1 DURABLE other", "ALTERED t | OK 0 DURABLE");
     let twice = "ENABLE partitions\nRESERVE @t q 9 0 9000\nRESERVE @t q 9 0 9000";
     k.expect(twice, "… MSG 0 other | END 1 | ERR CORRUPT … cancel job 0:1");
 }

@@ -201,7 +201,13 @@ requests! {
 
     /// As `alter`, but the topic grows even if that breaks compaction or the order of keys.
     fn force_alter(topic: &str, settings: &[(&str, String)]) -> () {
-        ask("ALTER", Some(topic), &[vec![Word::Text("force")], setting_words(settings)].concat(), "ALTERED ", is(topic.to_owned()))
+        ask(
+            "ALTER",
+            Some(topic),
+            &[vec![Word::Text("force")], setting_words(settings)].concat(),
+            "ALTERED ",
+            is(topic.to_owned()),
+        )
     }
 
     /// The settings of a topic: name, value, and where the value comes from (`topic`, `broker` or `default`).

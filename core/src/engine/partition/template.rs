@@ -1,6 +1,6 @@
 //! Which work queues and ordered groups belong to a whole topic: those that all its partitions have, and the queues
-//! that were created by the topic's name. The others keep their scope. This decides what a growth copies, and whether it
-//! does harm.
+//! that were created by the topic's name. The others keep their scope. This decides what a growth copies, and whether
+//! it does harm.
 
 use super::{Partition, Partitions};
 use crate::engine::api::{GroupCommand, QueueCommand, Request};
@@ -56,7 +56,8 @@ impl Partitions {
         }
         let refused = |harm: &str| {
             let message = format!(
-                "topic {topic} was not changed, because more partitions would move its keys: {harm}, or force the growth"
+                "topic {topic} was not changed, because more partitions would move its keys: {harm}, or force the \
+                 growth"
             );
             Err(RequestError::new(Code::BadRequest, message))
         };

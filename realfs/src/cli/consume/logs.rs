@@ -94,8 +94,8 @@ impl Logs {
         (self.idle.0 > 0 && self.idle.0.is_multiple_of(self.all.len())).then(|| self.idle.1.elapsed())
     }
 
-    /// Compares what was read with what was durable at the first call. Later messages don't count, or a busy topic would
-    /// never let the command end.
+    /// Compares what was read with what was durable at the first call. Later messages don't count, or a busy topic
+    /// would never let the command end.
     pub(super) fn remainder(&mut self, client: &mut Client) -> Result<Remainder, Error> {
         let mut remainder = Remainder::Nothing;
         for log in &mut self.all {
