@@ -73,11 +73,13 @@ fn consume_begins_with_the_last_messages_or_at_a_time() {
 }
 
 #[test]
-fn a_backup_into_the_data_directory_gets_a_warning() {
+fn a_backup_into_the_data_directory_is_refused() {
     let data = tempfile::tempdir().unwrap();
     let broker = Broker::start(data.path(), &[]);
     let inside = data.path().join("backups");
-    assert!(says(&broker, "backup", &[inside.to_str().unwrap()]).1.contains("inside the data directory"));
+    let output = plimsoll_tests::broker::run(["backup", inside.to_str().unwrap(), "--address", broker.address()]);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("inside the data directory"), "{output:?}");
+    assert!(output.status.code() == Some(5) && !inside.exists());
 }
 
 #[test]

@@ -173,13 +173,8 @@ fn make(
         let sentence = format!("{} is not a data directory: it has no {}", data.display(), layout::FORMAT);
         return Err(Failure::Directory(sentence));
     }
+    refuse_inside(data, dir)?;
     let _lock = lock(dir)?;
-    // The snapshot of a running broker is a folder of its data directory.
-    let root = data.parent().filter(|_| data.ends_with(layout::SNAPSHOT)).unwrap_or(data);
-    if dir.canonicalize().is_ok_and(|dir| root.canonicalize().is_ok_and(|root| dir.starts_with(root))) {
-        let warning = "is inside the data directory, so it is lost with that; choose a place on another disk";
-        complain("backup", format_args!("warning: {} {warning}", dir.display()));
-    }
     for entry in fs::read_dir(dir).map_err(cannot("read", dir))? {
         let path = entry.map_err(cannot("read", dir))?.path();
         let whole = path.with_extension("");
@@ -229,6 +224,19 @@ fn make(
     }
     let held = held_in(&path)?;
     Ok(BackupResult { path, held, copied: copier.copied, linked: copier.linked })
+}
+
+/// Fails if the backups would be lost with the data directory.
+fn refuse_inside(data: &Path, dir: &Path) -> Result<(), Failure> {
+    // The snapshot of a running broker is a folder of its data directory.
+    let root = data.parent().filter(|_| data.ends_with(layout::SNAPSHOT)).unwrap_or(data);
+    let absolute = std::path::absolute(dir).map_err(cannot("read", dir))?;
+    let existing = absolute.ancestors().find_map(|path| path.canonicalize().ok());
+    if existing.is_some_and(|path| root.canonicalize().is_ok_and(|root| path.starts_with(root))) {
+        let problem = "is inside the data directory, and would be lost with that; choose a place on another disk";
+        return Err(Failure::Directory(format!("{} {problem}", dir.display())));
+    }
+    Ok(())
 }
 
 /// The backups of the broker that has `data`. Only these may be removed. Fails if all are of another broker: one that
