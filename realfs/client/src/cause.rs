@@ -10,7 +10,7 @@ pub enum Cause {
     SignInRequired,
     /// The broker has no such verb, so it is older than the client.
     UnknownVerb,
-    /// The topic to create exists, with other settings.
+    /// The topic or work queue to create exists, with other settings.
     OtherSettings,
     /// A message can't be given back for so long.
     DelayTooLong,

@@ -1,5 +1,6 @@
 //! Jobs: messages for later, the settings of a work queue, and the messages that have failed in it.
 
+use crate::cause::Cause;
 use crate::client::requests;
 use crate::error::{BrokerError, Error};
 use crate::level::Level;
@@ -11,6 +12,10 @@ use crate::transport::Transport;
 use crate::wire::{
     Batch, Fields, Id, Job, Word, encode_job, encode_job_batch, expect_reply, first_number, parse_number, words,
 };
+
+/// The broker does not list these settings of a queue while they have these values.
+const UNLISTED: [(&str, &str); 4] =
+    [("timeout-ms", "0"), ("concurrency", "0"), ("rate", "0"), ("rate-period-ms", "1000")];
 
 /// A message that a work queue has never delivered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -92,19 +97,15 @@ requests! {
         store(level, id.is_some(), |out| encode_job_batch(out, topic, level, id.map(Id::Text), jobs, &[]))
     }
 
-    /// As `open`, with settings such as `("order", "key")`. Returns whether the queue is new. One that was there keeps its settings.
+    /// As `open`, with settings such as `("order", "key")`. Returns whether the queue is new. If it was there with
+    /// other settings, the error has [`Cause::OtherSettings`], and `configure` changes them.
     fn create_queue(topic: Option<&str>, group: &str, at: SeekTo, settings: &[(&str, &str)]) -> bool {
-        ask("OPEN", topic, &with_settings(&[Word::Name(group), Word::Place(at)], settings), "OPENED ", |rest| {
-            Some(words(rest).nth(1)? == b"new")
-        })
+        create_queue(topic, group, at, settings)
     }
 
     /// Changes settings of a work queue, if any are given, and returns all that hold. The value `default` takes one back.
     fn configure(topic: Option<&str>, group: &str, settings: &[(&str, &str)]) -> Vec<(String, String)> {
-        ask("CONFIGURE", topic, &with_settings(&[Word::Name(group)], settings), "CONFIGURED ", |rest| {
-            let pair = |word| str::from_utf8(word).ok()?.split_once('=').map(|(name, value)| (name.into(), value.into()));
-            words(rest).map(pair).collect()
-        })
+        configure(topic, group, settings)
     }
 
     /// As `abort`, with a reason of which the broker keeps 1,024 bytes. A delay of 0 is the one that the queue's settings give.
@@ -199,6 +200,50 @@ requests! {
 }
 
 impl<T: Transport> Session<T> {
+    async fn create_queue(
+        &mut self,
+        topic: Option<&str>,
+        group: &str,
+        at: SeekTo,
+        settings: &[(&str, &str)],
+    ) -> Result<bool, Error> {
+        if settings.iter().any(|(name, _)| *name == "redis-lease") {
+            // Otherwise the broker does not list that one.
+            self.ask_for_job_details();
+        }
+        let request = with_settings(&[Word::Name(group), Word::Place(at)], settings);
+        let is_new = self.ask("OPEN", topic, &request, "OPENED ", |rest| Some(words(rest).nth(1)? == b"new")).await?;
+        if is_new || settings.is_empty() {
+            return Ok(is_new);
+        }
+        let listed = self.configure(topic, group, &[]).await?;
+        for (name, value) in settings {
+            let mut all = listed.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain(UNLISTED);
+            let held = all.find(|(other, _)| other == name).map_or("default", |(_, held)| held);
+            if *value != "default" && *value != held {
+                return Err(Error::Broker(BrokerError {
+                    code: format!("BAD_REQUEST;cause={}", Cause::OtherSettings.as_str()),
+                    sentence: format!("work queue {group} exists already, with {name}={held}; configure changes that"),
+                }));
+            }
+        }
+        Ok(false)
+    }
+
+    async fn configure(
+        &mut self,
+        topic: Option<&str>,
+        group: &str,
+        settings: &[(&str, &str)],
+    ) -> Result<Vec<(String, String)>, Error> {
+        let pairs = |rest: &[u8]| {
+            let pair =
+                |word| str::from_utf8(word).ok()?.split_once('=').map(|(name, value)| (name.into(), value.into()));
+            words(rest).map(pair).collect()
+        };
+        self.ask("CONFIGURE", topic, &with_settings(&[Word::Name(group)], settings), "CONFIGURED ", pairs).await
+    }
+
     async fn settle_letters(
         &mut self,
         verb: &str,

@@ -86,6 +86,17 @@ fn p15_a_job_that_hangs_gets_no_second_slot_after_a_restart() {
 }
 
 #[test]
+fn create_queue_refuses_other_settings() {
+    let shop = Shop::start(&[("retry-ms", "5000")]);
+    let create = |settings| shop.client().create_queue(MAILS, "send", SeekTo::Start, settings);
+    for other in [&[("retry-ms", "1")], &[("concurrency", "1")], &[("redis-lease", "lease")]] {
+        assert_eq!(create(other).unwrap_err().known_cause(), Some(plimsoll_client::Cause::OtherSettings));
+    }
+    let same = [("retry-ms", "5000"), ("timeout-ms", "0"), ("rate-period-ms", "1000"), ("redis-lease", "max-lease")];
+    assert_eq!(create(&same), Ok(false));
+}
+
+#[test]
 fn a_deleted_queue_stays_deleted_and_a_new_one_has_no_failed_jobs() {
     let shop = Shop::start(&[]);
     shop.publish(&["bad"]);

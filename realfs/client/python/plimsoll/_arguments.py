@@ -8,6 +8,7 @@ import re
 import reprlib
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime, timedelta
+from enum import Enum, auto
 from typing import Any
 from urllib.parse import quote
 
@@ -27,6 +28,26 @@ class Null:
 
 NULL = Null()
 """A value that is null, and not only empty. `None` is refused, because it is more often a mistake."""
+
+
+class Omitted(Enum):
+    """The type of `OMITTED`."""
+
+    OMITTED = auto()
+
+    def __repr__(self) -> str:
+        return "OMITTED"
+
+
+OMITTED = Omitted.OMITTED
+"""The default of an argument without which a call acts on everything."""
+
+
+def narrowing[T](argument: str, value: T | Omitted, everything: str) -> T | None:
+    """`None` if it was left out. A variable that is `None` by mistake must not widen a call to `everything`."""
+    if value is None:
+        raise TypeError(f"{argument} is None, so nothing was done; to act on {everything}, leave {argument} out")
+    return None if isinstance(value, Omitted) else value
 
 
 def wrong(argument: str, expected: str, value: object) -> str:

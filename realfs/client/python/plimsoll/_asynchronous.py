@@ -10,8 +10,10 @@ from typing import TypeVar
 from . import _job_ids as job_ids
 from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
+from . import _queues as queues
 from . import _requests as requests
 from . import _schedules as schedules
+from ._arguments import OMITTED, Omitted
 from ._base import BaseClient
 from ._jobs import DoneJob, Job, JobName, JobStep, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
@@ -227,8 +229,7 @@ class AsyncClient(BaseClient[TaskDriver]):
 
     async def create_queue(self, queue: str, at: int | str | datetime = "start", *, topic: str | None = None, **settings: Setting) -> bool:
         """As `Client.create_queue`."""
-        opened = await self._ask(requests.create_queue(topic, queue, at, settings))
-        return opened.is_new
+        return await self._driver.run(queues.create(self._engine, topic, queue, at, settings))
 
     async def configure(self, queue: str, *, topic: str | None = None, **settings: Setting) -> dict[str, str]:
         """As `Client.configure`."""
@@ -289,14 +290,14 @@ class AsyncClient(BaseClient[TaskDriver]):
         queue: str | None,
         *,
         topic: str | None = None,
-        jobs: Iterable[Job] | None = None,
-        offsets: Iterable[int] | None = None,
-        key: Text | None = None,
-        text: Text | None = None,
-        id: Id | None = None,
+        jobs: Iterable[Job] | Omitted = OMITTED,
+        offsets: Iterable[int] | Omitted = OMITTED,
+        key: Text | Omitted = OMITTED,
+        text: Text | Omitted = OMITTED,
+        id: Id | Omitted = OMITTED,
     ) -> int:
         """As `Client.retry`."""
-        selection = Selection(jobs, offsets, key, text)
+        selection = Selection.of(jobs, offsets, key, text)
         return await self._driver.run(job_ids.settle(self._engine, "RETRY", topic, queue, selection, id))
 
     async def discard(
@@ -304,14 +305,14 @@ class AsyncClient(BaseClient[TaskDriver]):
         queue: str | None,
         *,
         topic: str | None = None,
-        jobs: Iterable[Job] | None = None,
-        offsets: Iterable[int] | None = None,
-        key: Text | None = None,
-        text: Text | None = None,
-        id: Id | None = None,
+        jobs: Iterable[Job] | Omitted = OMITTED,
+        offsets: Iterable[int] | Omitted = OMITTED,
+        key: Text | Omitted = OMITTED,
+        text: Text | Omitted = OMITTED,
+        id: Id | Omitted = OMITTED,
     ) -> int:
         """As `Client.discard`."""
-        selection = Selection(jobs, offsets, key, text)
+        selection = Selection.of(jobs, offsets, key, text)
         return await self._driver.run(job_ids.settle(self._engine, "DROP", topic, queue, selection, id))
 
     async def create(self, topic: str, **settings: Setting) -> None:
@@ -325,7 +326,7 @@ class AsyncClient(BaseClient[TaskDriver]):
         """
         return await self._ask(requests.alter(topic, settings, force))
 
-    async def delete(self, topic: str, group: str | None = None) -> None:
+    async def delete(self, topic: str, group: str | Omitted = OMITTED) -> None:
         """Deletes a topic with its messages and groups, or one of its groups."""
         return await self._ask(requests.delete(topic, group))
 

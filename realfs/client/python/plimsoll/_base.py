@@ -38,6 +38,7 @@ class BaseClient[Driver: (ThreadDriver, TaskDriver)]:
         failover: bool = False,
         strict_level: bool = False,
         partitions: bool = False,
+        insecure: bool = False,
     ) -> None:
         if not isinstance(tls, (ssl.SSLContext, bool, type(None))):
             raise TypeError(check.wrong("tls", 'True or a context such as ssl.create_default_context(cafile="cert.pem")', tls))
@@ -45,11 +46,14 @@ class BaseClient[Driver: (ThreadDriver, TaskDriver)]:
             raise TypeError("password must be a str")
         if not isinstance(partitions, bool):
             raise TypeError(check.wrong("partitions", "True or False", partitions) + "; pass their number to create")
+        if not isinstance(insecure, bool):
+            raise TypeError(check.wrong("insecure", "True or False", insecure))
         context = ssl.create_default_context() if tls is True else tls or None
         timeout, retry_for = check.seconds("timeout", timeout), check.seconds("retry_for", retry_for)
         addresses = address if isinstance(address, str) else check.items("address", '"host:port" or a list of addresses', address)
         self._options = Options(
-            addresses, user, password, consumer, timeout, retry_for, failover, context, strict_level, partitions
+            addresses, user, password, consumer, timeout, retry_for, failover, context, strict_level,
+            partitions=partitions, insecure=insecure,
         )
         self._reset()
 

@@ -10,8 +10,10 @@ from typing import TypeVar
 from . import _job_ids as job_ids
 from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
+from . import _queues as queues
 from . import _requests as requests
 from . import _schedules as schedules
+from ._arguments import OMITTED, Omitted
 from ._base import BaseClient
 from ._jobs import DoneJob, Job, JobName, JobStep, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
@@ -36,6 +38,9 @@ class Client(BaseClient[ThreadDriver]):
     With a name in `consumer`, what the client has reserved and the group that it holds stay with the name when the connection is lost; two
     consumers that run at the same time need two names. A reply may take `timeout` seconds. For `retry_for` seconds the client tries to
     connect, and repeats a request while the broker is starting.
+
+    Without `tls`, the client sends a `password` only to a loopback address or a Unix socket. `insecure=True` allows it
+    for every address, for a network that is encrypted in another way.
 
     Of several addresses, in a list or with commas between them, the client uses the broker that serves. One that hangs, halts, is fenced or
     stops then counts as a lost connection, and `read` can raise `Diverged`. `failover` asks for the same with one address, which leads to
@@ -313,10 +318,10 @@ class Client(BaseClient[ThreadDriver]):
     def create_queue(self, queue: str, at: int | str | datetime = "start", *, topic: str | None = None, **settings: Setting) -> bool:
         """Makes a work queue that begins at an offset, `start`, `end` or a time. A setting is written with `_`: `retry_ms=5000`.
 
-        Returns whether the queue is new. One that was there keeps its place and its settings.
+        Returns whether the queue is new. One that was there keeps its place. If its settings differ from those that
+        you pass, this raises `Refused` with the cause `other-settings`, and `configure` changes them.
         """
-        opened = self._ask(requests.create_queue(topic, queue, at, settings))
-        return opened.is_new
+        return self._driver.run(queues.create(self._engine, topic, queue, at, settings))
 
     def configure(self, queue: str, *, topic: str | None = None, **settings: Setting) -> dict[str, str]:
         """Changes settings of a work queue, if any are given, and returns all that hold. `"default"` takes one back."""
@@ -389,19 +394,21 @@ class Client(BaseClient[ThreadDriver]):
         queue: str | None,
         *,
         topic: str | None = None,
-        jobs: Iterable[Job] | None = None,
-        offsets: Iterable[int] | None = None,
-        key: Text | None = None,
-        text: Text | None = None,
-        id: Id | None = None,
+        jobs: Iterable[Job] | Omitted = OMITTED,
+        offsets: Iterable[int] | Omitted = OMITTED,
+        key: Text | Omitted = OMITTED,
+        text: Text | Omitted = OMITTED,
+        id: Id | Omitted = OMITTED,
     ) -> int:
         """Gives the dead letters that `failed` lists back, each to its own work queue alone. Returns their number.
 
         `jobs` selects some: letters, positions of jobs, or results of `publish`. A client without `partitions=True`
         passes the `offsets` of letters instead. `id` selects the job that was published with it. A retry has a new
         position. After `ConnectionLost`, call this again.
+
+        Without any of these arguments it acts on all failed jobs. One that is `None` raises `TypeError`.
         """
-        selection = Selection(jobs, offsets, key, text)
+        selection = Selection.of(jobs, offsets, key, text)
         return self._driver.run(job_ids.settle(self._engine, "RETRY", topic, queue, selection, id))
 
     def discard(
@@ -409,14 +416,14 @@ class Client(BaseClient[ThreadDriver]):
         queue: str | None,
         *,
         topic: str | None = None,
-        jobs: Iterable[Job] | None = None,
-        offsets: Iterable[int] | None = None,
-        key: Text | None = None,
-        text: Text | None = None,
-        id: Id | None = None,
+        jobs: Iterable[Job] | Omitted = OMITTED,
+        offsets: Iterable[int] | Omitted = OMITTED,
+        key: Text | Omitted = OMITTED,
+        text: Text | Omitted = OMITTED,
+        id: Id | Omitted = OMITTED,
     ) -> int:
         """As `retry`, but gives the dead letters up."""
-        selection = Selection(jobs, offsets, key, text)
+        selection = Selection.of(jobs, offsets, key, text)
         return self._driver.run(job_ids.settle(self._engine, "DROP", topic, queue, selection, id))
 
     def create(self, topic: str, **settings: Setting) -> None:
@@ -430,7 +437,7 @@ class Client(BaseClient[ThreadDriver]):
         """
         return self._ask(requests.alter(topic, settings, force))
 
-    def delete(self, topic: str, group: str | None = None) -> None:
+    def delete(self, topic: str, group: str | Omitted = OMITTED) -> None:
         """Deletes a topic with its messages and groups, or one of its groups."""
         return self._ask(requests.delete(topic, group))
 

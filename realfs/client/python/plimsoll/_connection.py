@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ssl
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from . import _arguments as check
 from ._protocol import Request, ask
@@ -57,7 +57,7 @@ class Options:
 
     address: str | Sequence[str]
     user: str | None
-    password: str | None
+    password: str | None = field(repr=False)
     consumer: str | None
     timeout: float
     retry_for: float
@@ -65,6 +65,7 @@ class Options:
     tls: ssl.SSLContext | None
     strict_level: bool
     partitions: bool = False
+    insecure: bool = False
     slot: WorkerSlot | None = None
 
     def addresses(self) -> list[Address]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 import socket
 import ssl
 import time
@@ -9,7 +10,7 @@ import time
 from . import _requests as requests
 from ._connection import Address, Options
 from ._errors import PlimsollError, Refused
-from ._link import Call, Link, TlsRequired
+from ._link import Call, Link, PasswordExposed, TlsRequired
 from ._protocol import Request
 from ._steps import Open, Receive, Steps
 
@@ -69,7 +70,7 @@ class Connector:
                 try:
                     link, is_healthy = yield from self._probe(address, timeout)
                 except (OSError, PlimsollError) as error:
-                    if _is_denied(error):
+                    if _is_denied(error) or isinstance(error, PasswordExposed):
                         raise
                     reasons[address] = f"{address}: {self.explain(error)}"
                     continue
@@ -93,9 +94,25 @@ class Connector:
         if slot is not None:
             introduction.append(requests.introduce_worker(slot.name, slot.token))
         link: Link = yield Open(address, timeout)
+        self._protect_password(link)
         for request in introduction:
             yield from _or_close(link, request, timeout)
         return link
+
+    def _protect_password(self, link: Link) -> None:
+        """Goes by the address that is connected, because a name can lead anywhere."""
+        options = self.options
+        if options.user is None or options.tls is not None or options.insecure or link.address.unix is not None:
+            return
+        if link.peer is not None and ipaddress.ip_address(link.peer).is_loopback:
+            return
+        link.close()
+        if link.peer is None:
+            raise ConnectionError("the broker closed the connection")
+        raise PasswordExposed(
+            f"the password would go to {link.peer} unencrypted, and was not sent; "
+            "pass tls=True, or insecure=True if the network is encrypted"
+        )
 
 
 def reply[T](call: Call[T], timeout: float) -> Steps[T]:
@@ -118,7 +135,8 @@ def reply[T](call: Call[T], timeout: float) -> Steps[T]:
 
 def is_permanent(error: Exception) -> bool:
     """Another attempt would not correct a password or the settings for TLS."""
-    is_misconfigured = isinstance(error, (ssl.SSLCertVerificationError, TlsRequired)) or _lacks_certificate(error)
+    is_misconfigured = isinstance(error, (ssl.SSLCertVerificationError, TlsRequired, PasswordExposed))
+    is_misconfigured = is_misconfigured or _lacks_certificate(error)
     return is_misconfigured or _is_unknown_client(error) or _is_not_tls(error) or _is_denied(error)
 
 

@@ -10,6 +10,7 @@ from . import _arguments as check
 from . import _jobs as jobs
 from . import _partitions as partitions
 from . import _requests as requests
+from ._arguments import Omitted
 from ._engine import Engine
 from ._errors import Refused
 from ._jobs import DoneJob, JobName, JobStep, Page, Pending, Selection, Waiting
@@ -76,11 +77,11 @@ def promote(engine: Engine, topic: str | None, queue: str, job: Location | None,
 
 
 def settle(
-    engine: Engine, verb: str, topic: str | None, queue: str | None, selection: Selection, id: Id | None
+    engine: Engine, verb: str, topic: str | None, queue: str | None, selection: Selection, of_id: Id | Omitted
 ) -> Steps[int]:
     """Retries or discards dead letters."""
     has_partitions = engine.connector.options.partitions
-    if id is None:
+    if (id := check.narrowing("id", of_id, jobs.ALL_FAILED)) is None:
         return (yield from engine.ask(jobs.settle(verb, topic, queue, selection, has_partitions)))
     if any(part is not None for part in selection):
         raise ValueError("id= names the job alone; leave out jobs=, offsets=, key= and text=")

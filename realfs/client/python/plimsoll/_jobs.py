@@ -8,11 +8,13 @@ from typing import NamedTuple
 from urllib.parse import quote_from_bytes
 
 from . import _arguments as check
+from ._arguments import Omitted
 from ._position import Located, Location, Log, Position, by_log
 from ._protocol import Buffer, Id, Message, Request, Text, ask, ask_list, ask_messages, fields, id_words
 
 Job = Position | Located
 SETTLED = {"RETRY": "RETRIED ", "DROP": "DROPPED "}
+ALL_FAILED = "all failed jobs"
 
 
 @dataclass(frozen=True)
@@ -153,6 +155,17 @@ class Selection(NamedTuple):
     offsets: Iterable[int] | None
     key: Text | None
     text: Text | None
+
+    @staticmethod
+    def of(
+        jobs: Iterable[Job] | Omitted, offsets: Iterable[int] | Omitted, key: Text | Omitted, text: Text | Omitted
+    ) -> Selection:
+        return Selection(
+            jobs=check.narrowing("jobs", jobs, ALL_FAILED),
+            offsets=check.narrowing("offsets", offsets, ALL_FAILED),
+            key=check.narrowing("key", key, ALL_FAILED),
+            text=check.narrowing("text", text, ALL_FAILED),
+        )
 
 
 def waiting(topic: str | None, queue: str, kind: str, first: int, max: int) -> Request[list[Waiting]]:

@@ -19,6 +19,10 @@ class TlsRequired(ConnectionError):
     """The client has no TLS, and the port requires it."""
 
 
+class PasswordExposed(ConnectionError):
+    """The client has no TLS, and its password would leave this machine."""
+
+
 class Signal:
     """Something that happens once."""
 
@@ -56,6 +60,8 @@ class Link(ABC):
 
     def __init__(self, address: Address) -> None:
         self.address = address
+        self.peer: str | None = None
+        """The IP address at the other end. `None`: a Unix socket, or not known."""
         self.error: Exception | None = None
         self.calls: deque[Call[Any]] = deque()
         self.received_at = 0.0

@@ -8,7 +8,7 @@ from datetime import datetime
 from typing import Callable, Literal, NamedTuple, Optional, TypeVar, Union
 
 from . import _arguments as check
-from ._arguments import escaped, field_name, formatted, integer, name, word
+from ._arguments import Omitted, escaped, field_name, formatted, integer, name, word
 from ._errors import Refused
 from ._position import Location, Target, by_log, locate
 from ._protocol import (
@@ -239,7 +239,12 @@ def busy(topic: str | None, queue: str, job: Location, for_ms: int, fills_worker
 
 
 def _words(settings: Mapping[str, Setting]) -> list[str]:
-    return [f"{field_name('a setting', key).replace('_', '-')}={_setting(key, value)}" for key, value in settings.items()]
+    return [f"{key}={value}" for key, value in as_sent(settings).items()]
+
+
+def as_sent(settings: Mapping[str, Setting]) -> dict[str, str]:
+    """Settings in the form of requests and replies."""
+    return {field_name("a setting", key).replace("_", "-"): _setting(key, value) for key, value in settings.items()}
 
 
 def _setting(key: str, value: Setting) -> str:
@@ -256,8 +261,8 @@ def alter(topic: str, settings: Mapping[str, Setting], force: bool) -> Request[N
     return ask("ALTER", topic, [*(["force"] if force else []), *_words(settings)], "ALTERED ", lambda _: None)
 
 
-def delete(topic: str, group: str | None) -> Request[None]:
-    if group is None:
+def delete(topic: str, of_group: str | Omitted) -> Request[None]:
+    if (group := check.narrowing("group", of_group, "the whole topic")) is None:
         return ask("DELETE", topic, [], "DELETED ", lambda _: None)
     # A topic of None must not delete a group of the default topic.
     return _ask_group("DELETE", _group(name("topic", formatted(topic)), group), [], "DELETED ", lambda _: None)

@@ -128,6 +128,7 @@ class Slot:
             retry_for=0,
             failover=options.failover,
             partitions=True,
+            insecure=options.insecure,
         )
         self._client._options = replace(self._client._options, slot=options.slot)
         self._client._reset()

@@ -84,6 +84,10 @@ class SocketLink(Link):
     def __init__(self, address: Address, connected: socket.socket, lock: threading.RLock) -> None:
         super().__init__(address)
         connected.setblocking(False)
+        if address.unix is None:
+            # If the connection is lost already, its first request fails.
+            with suppress(OSError):
+                self.peer = connected.getpeername()[0]
         self._socket = connected
         self._lock = lock
         self._unsent = bytearray()

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import time
 from collections.abc import Generator
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -44,6 +46,8 @@ class Transaction:
         self._id = None if id is None else check.publish_id(id)
         self._parts: list[Request[Any]] = []
         self._has_publish = False
+        self._committed_at = -math.inf
+        """When a client has last committed all its parts, so that a worker does not do that again."""
 
     def publish(
         self,
@@ -61,7 +65,7 @@ class Transaction:
         id = None if self._has_publish else self._id
         message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
         self._parts.append(publish(topic, Level.DURABLE, message, id))
-        self._has_publish = True
+        self._has_publish, self._committed_at = True, -math.inf
         return self
 
     def confirm(self, queue: str, *offsets: Location, topic: str | None = None) -> Transaction:
@@ -75,12 +79,17 @@ class Transaction:
         return self
 
 
-def copy_results(returned: object) -> Transaction | None:
-    """Checks what a worker's handler has returned. Makes a copy, because the handler may reuse its transaction."""
+def copy_results(returned: object, begun: float) -> Transaction | None:
+    """Checks what a worker's handler has returned. Makes a copy, because the handler may reuse its transaction.
+
+    `begun`: when the handler was called. `None`: it has left nothing to commit.
+    """
     if returned is None:
         return None
     if not isinstance(returned, Transaction):
         raise TypeError(check.wrong("the result of the handler", "a Transaction or None", returned))
+    if returned._committed_at >= begun:
+        return None
     if any(part.group is not None for part in returned._parts):
         raise ValueError("the handler's transaction can only publish; the worker adds the confirmation of the job")
     if not returned._has_publish:
@@ -100,7 +109,9 @@ def commit(transaction: Transaction, level: Level) -> Request[Committed]:
     line = ask("TX", None, [asked.name, len(body)], "COMMITTED ", str)
 
     def reply(buffer: Buffer) -> Generator[None, None, Committed]:
-        return _committed((yield from line.read(buffer)), asked, buffer.has_partitions)
+        committed = _committed((yield from line.read(buffer)), asked, buffer.has_partitions)
+        transaction._committed_at = time.monotonic()
+        return committed
 
     return Request(
         line.data + body + b"\n",

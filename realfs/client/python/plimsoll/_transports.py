@@ -69,6 +69,8 @@ class TransportLink(Link, asyncio.Protocol):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
         self._socket = transport.get_extra_info("socket")
+        if self.address.unix is None and (peer := transport.get_extra_info("peername")):
+            self.peer = peer[0]
         if self.error is not None:
             self._disconnect()
         elif self.address.unix is None and transport.get_extra_info("sockname") == transport.get_extra_info("peername"):

@@ -8,6 +8,7 @@ import inspect
 import os
 import secrets
 import socket
+import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
@@ -17,7 +18,6 @@ from . import _arguments as check
 from ._asynchronous import AsyncClient
 from ._client import Client
 from ._connection import WorkerSlot
-from ._levels import log
 from ._protocol import Message, topic_name
 from ._signals import stop_on_signal
 from ._slot import Attempt, HandlerResult, Shared, Slot
@@ -54,8 +54,7 @@ class BaseWorker[Result]:
         self._shared = Shared(topic_name(topic), check.name("queue", queue), lease_ms, create_queue, {})
         self._shared.slots, self._shared.has_no_topic = self._concurrency, topic is None
         self._shared.can_cancel = isinstance(self, AsyncWorker)
-        self._commits_results = False
-        self._has_ignored_results = False
+        self._returns_only_results = False
 
     def stop(self) -> None:
         """Makes `run` return when the running jobs are done and confirmed. It is final, does not wait, and can be called from anywhere."""
@@ -75,13 +74,14 @@ class BaseWorker[Result]:
             if outcome is not None:
                 raise outcome
 
-    def _results(self, returned: object) -> Transaction | None:
-        if self._commits_results:
-            return copy_results(returned)
-        # A handler may return a transaction that it commits by itself, so `run` can't commit it.
-        if isinstance(returned, Transaction) and not self._has_ignored_results:
-            self._has_ignored_results = True
-            log.warning("%s: run ignores the Transaction that the handler returns; use run_with_results", self._shared)
+    def _results(self, returned: object, begun: float) -> Transaction | None:
+        # A lambda or a decorator can hide a generator function. Its job must not be confirmed without having run.
+        if inspect.isgenerator(returned) or inspect.isasyncgen(returned):
+            raise TypeError(IS_GENERATOR)
+        if isinstance(returned, (list, tuple)) and any(isinstance(item, Transaction) for item in returned):
+            raise TypeError(check.wrong("the result of the handler", "one Transaction with all publishes", returned))
+        if self._returns_only_results or isinstance(returned, Transaction):
+            return copy_results(returned, begun)
         return None
 
 
@@ -90,6 +90,11 @@ class Worker(BaseWorker[object]):
 
     A job is confirmed when the handler returns. If it raises, the job is given back with the exception as the reason, and is retried later.
     The lease is the queue's, or `lease_ms`, and is extended while the handler runs. A job can run more than once.
+
+    If the handler returns a `Transaction` with publishes, and has not committed it, the worker adds the confirmation of
+    the job, and commits both. The handler can run twice, but only one run publishes. If the broker refuses the results,
+    the job fails with that reason. While the disk or a topic is full, the worker keeps the lease and tries again. If
+    the transaction is a duplicate, it only confirms the job.
 
     A missing queue is created, at the start of the log. With a misspelt name that runs every job again, so beside other queues a warning is
     logged. With `create_queue=False`, `run` raises `Refused` instead. If the queue is deleted later, the worker waits
@@ -132,22 +137,18 @@ class Worker(BaseWorker[object]):
             threads.shutdown(wait=False)
 
     def run_with_results(self, *, signals: bool = True) -> None:
-        """As `run`, for a handler that returns a `Transaction` with publishes, or `None`.
-
-        The worker adds the confirmation of the job, and commits both. The handler can run twice, but only one run
-        publishes. If the broker refuses the results, the job fails with that reason. While the disk or a topic is
-        full, the worker keeps the lease and tries again. If the transaction is a duplicate, it only confirms the job.
-        """
-        self._commits_results = True
+        """As `run`, but a job fails if its handler returns anything but a `Transaction` or `None`."""
+        self._returns_only_results = True
         self.run(signals=signals)
 
     def _attempt(self, job: Message) -> HandlerResult:
+        begun = time.monotonic()
         try:
             # A lambda can hide an async function. Its job must not be confirmed without having run.
             if inspect.iscoroutine(result := self._handler(job)):
                 result.close()
                 raise TypeError(IS_ASYNC)
-            return self._results(result)
+            return self._results(result, begun)
         except BaseException as error:
             return error
 
@@ -164,13 +165,14 @@ class AsyncWorker(BaseWorker[Awaitable[object]]):
 
     async def run_with_results(self, *, signals: bool = True) -> None:
         """As `Worker.run_with_results`."""
-        self._commits_results = True
+        self._returns_only_results = True
         await self.run(signals=signals)
 
     async def _attempt(self, job: Message) -> HandlerResult:
+        begun = time.monotonic()
         try:
             # A plain function has done the job by now. An error would make it run again and again.
             result: object = self._handler(job)
-            return self._results(await result if inspect.isawaitable(result) else result)
+            return self._results(await result if inspect.isawaitable(result) else result, begun)
         except (Exception, asyncio.CancelledError, SystemExit) as error:
             return error

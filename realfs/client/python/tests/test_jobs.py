@@ -74,7 +74,7 @@ class Blocking(Case):
         client = self.connect()
         client.publish_batch([Publication("a", key="k"), Publication("b", key="k")])
         self.assertTrue(client.create_queue("q", order="key", lease_ms=600_000))
-        self.assertFalse(client.create_queue("q", "end", order="none"))
+        self.assertFalse(client.create_queue("q", "end", order="key"))
         self.assertLessEqual({"order": "key", "retry-ms": "5000"}.items(), client.configure("q", retry_ms=5000).items())
         self.assertEqual(client.configure("q", retry_ms="default")["retry-ms"], "0")
         client.extend("q", take(client).offset, "default")

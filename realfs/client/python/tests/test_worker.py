@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
-from plimsoll import AsyncClient, AsyncWorker, Client, Publication, Refused, Transaction, Worker
+from plimsoll import AsyncClient, AsyncWorker, Client, Publication, Refused, Worker
 
 from .support import PATIENCE, Case, wait_until
 
@@ -280,13 +280,6 @@ class Threads(WorkerCase):
         self.work(self.started.append)
         self.wait_for_log("has damaged jobs that can't be read: 1, and 1 more")
         self.assertEqual(self.started, [])
-
-    def test_run_warns_once_that_it_ignores_results(self):
-        self.client.publish_batch(["x", "y"])
-        self.work(lambda job: Transaction().publish("result"))
-        wait_until(lambda: self.queue("confirmed") == 2)
-        self.assertEqual((len(self.client.read(0)), len(self.logged)), (2, 1))
-        self.assertIn("use run_with_results", self.logged[0])
 
     def test_a_handler_that_yields_is_refused(self):
         def plain(job):

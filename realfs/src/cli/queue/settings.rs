@@ -8,7 +8,7 @@ use super::super::table::Table;
 use super::super::{escape, hints, partitions, values};
 use crate::queue_settings::with_defaults;
 use clap::{Arg, ArgMatches, Command};
-use plimsoll_client::{Client, Code, Error, SeekTo};
+use plimsoll_client::{Cause, Client, Code, Error, SeekTo};
 use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting};
 use serde_json::{Map, Value, json};
 use std::io::Write;
@@ -173,8 +173,11 @@ fn create_in(
 ) -> Result<(), Failure> {
     let (topic, start) = (Some(name), from.map_or(SeekTo::Start, |from| from.place));
     let words: Vec<(&str, &str)> = flags.words().filter(|(_, value)| *value != UNSET).collect();
-    if client.create_queue(topic, group, start, &words)? {
-        return say(format_args!("created work queue {group} of {name}"));
+    match client.create_queue(topic, group, start, &words) {
+        Ok(true) => return say(format_args!("created work queue {group} of {name}")),
+        Err(error) if error.known_cause() != Some(Cause::OtherSettings) => return Err(error.into()),
+        // The message below names the settings that differ by their flags.
+        Ok(false) | Err(_) => {}
     }
     let held = if words.is_empty() { Vec::new() } else { with_defaults(client.configure(topic, group, &[])?) };
     let other = flags.0.iter().filter_map(|(row, asked)| {

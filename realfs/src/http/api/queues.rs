@@ -8,7 +8,7 @@ use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use crate::queue_settings::with_defaults;
 use hyper::StatusCode;
-use plimsoll_client::{Error, SeekTo};
+use plimsoll_client::{Cause, Error, SeekTo};
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting};
 use serde::{Deserialize, Serialize};
@@ -134,20 +134,20 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
     crate::replay::check_start(from)
         .map_err(|what| Refusal::new(StatusCode::BAD_REQUEST, &format!("from.time_ms {what}")))?;
     let created = client.create_queue(call.topic(), call.group(), from, &borrowed(&pairs)).await;
-    let existed = !created.map_err(refusal)?;
-    if existed {
-        // A queue that was there keeps its settings. To answer 200 would say that it has those of the request.
-        let all = with_defaults(client.configure(call.topic(), call.group(), &[]).await?);
-        let differs = |(name, value): &&(String, String)| pairs.iter().any(|it| it.0 == name && it.1 != *value);
-        if let Some((name, value)) = all.iter().find(differs) {
-            let sentence =
-                format!("work queue {} is there already, with {name}={value}; PATCH changes it", call.group());
+    let existed = match created {
+        Err(error) if error.known_cause() == Some(Cause::OtherSettings) => {
+            let all = with_defaults(client.configure(call.topic(), call.group(), &[]).await?);
+            let differs = |(name, value): &&(String, String)| pairs.iter().any(|it| it.0 == name && it.1 != *value);
+            let other = Vec::from_iter(all.iter().filter(differs).map(|(name, value)| format!("{name}={value}")));
+            let (queue, other) = (call.group(), other.join(" "));
+            let sentence = format!("work queue {queue} is there already, with {other}; PATCH changes it");
             return Err(Refusal::new(StatusCode::CONFLICT, &sentence));
         }
-        if extend {
-            drop(client);
-            call.actions().extend_queue(&call.names[0], call.group(), from).await?;
-        }
+        created => !created.map_err(refusal)?,
+    };
+    if existed && extend {
+        drop(client);
+        call.actions().extend_queue(&call.names[0], call.group(), from).await?;
     }
     Ok(Json::new(&CreatedQueue { created: call.group().to_owned(), existed: existed.then_some(true) }))
 }
