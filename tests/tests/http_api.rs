@@ -500,7 +500,7 @@ fn a_queue_has_a_start_and_settings() {
     assert_eq!(lease(), 7_200_000);
     let changed = of_queue(&address, "PATCH", "", json!({"settings": {"lease-ms": "default"}}));
     assert_eq!((&changed["settings"]["lease-ms"], &changed["settings"]["order"]), (&json!(30_000), &json!("key")));
-    assert_eq!(lease(), 60_000);
+    assert_eq!(lease(), 30_000);
     of_queue(&address, "POST", "/abort", json!({"offset": 1, "delay_ms": 3_600_000, "reason": "no paper"}));
     assert_eq!(of_queue(&address, "GET", "/pending", Value::Null)["pending"][0]["error"], "no paper");
 }

@@ -301,6 +301,26 @@ fn the_api_takes_ids_keeps_leases_and_lists_done_jobs() {
 }
 
 #[test]
+fn a_reservation_over_http_has_the_lease_of_its_queue() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    says(broker.address(), "pub x");
+    for (queue, lease_ms) in [("short", 30_000), ("long", 600_000)] {
+        says(broker.address(), &format!("queue create {queue} --lease {lease_ms}ms"));
+        assert_eq!(post_to(&page, queue, "reserve", &json!({"consumer": "anna"})).0, 200);
+        let pending: Value = get(&page, &format!("/v1/topics/default/queues/{queue}/pending")).parse().unwrap();
+        let left_ms = pending["pending"][0]["left_ms"].as_u64().unwrap();
+        assert!((lease_ms / 2..=lease_ms).contains(&left_ms), "{pending}");
+    }
+}
+
+fn post_to(page: &str, queue: &str, verb: &str, body: &Value) -> (u16, String) {
+    let line = format!("POST /v1/topics/default/queues/{queue}/{verb}");
+    let (status, _, answer) = request(page, &line, &[("Content-Type", "application/json")], &body.to_string());
+    (status, answer)
+}
+
+#[test]
 fn the_short_help_of_serve_has_a_dozen_settings() {
     let count = |flag| {
         let help = String::from_utf8(run(["serve", flag]).stdout).unwrap();

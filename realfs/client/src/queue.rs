@@ -177,7 +177,8 @@ requests! {
         ask("CONSUMER", None, &[Word::Name(name)], "CONSUMING ", |_| Some(()))
     }
 
-    /// Reserves messages, at most `max`, for `lease_ms`. If there is none, the broker waits up to `wait_ms` for the first one.
+    /// Reserves messages, at most `max`, for `lease_ms`, or if that is 0, for the queue's lease. If there is none, the
+    /// broker waits up to `wait_ms` for the first one.
     /// With `meta` each message has its time, key, headers, id, and the number of its deliveries.
     ///
     /// No other consumer gets them until the lease ends. Confirm them or give them back on this same connection. When the
@@ -186,12 +187,7 @@ requests! {
     ///
     /// After `with_partitions` the partitions take turns, and each batch is of one. Confirm it with `confirm_jobs`.
     fn reserve(topic: Option<&str>, group: &str, max: u64, wait_ms: u64, lease_ms: u64, meta: bool) -> Batch<'_> {
-        messages(
-            "RESERVE",
-            topic,
-            &[Word::Name(group), Word::Number(max), Word::Number(wait_ms), Word::Number(lease_ms), Word::Meta(meta)],
-            wait_ms,
-        )
+        reserve(topic, group, max, wait_ms, lease_ms, meta)
     }
 
     /// Confirms that these messages are done. When this returns, that survives a power loss, and the broker never hands them out
@@ -272,6 +268,20 @@ requests! {
 }
 
 impl<T: Transport> Session<T> {
+    async fn reserve(
+        &mut self,
+        topic: Option<&str>,
+        group: &str,
+        max: u64,
+        wait_ms: u64,
+        lease_ms: u64,
+        meta: bool,
+    ) -> Result<Batch<'_>, Error> {
+        let lease = if lease_ms == 0 { Word::Text("default") } else { Word::Number(lease_ms) };
+        let words = [Word::Name(group), Word::Number(max), Word::Number(wait_ms), lease, Word::Meta(meta)];
+        self.messages("RESERVE", topic, &words, wait_ms).await
+    }
+
     async fn workers(&mut self, topic: Option<&str>, group: &str) -> Result<Vec<WorkerStatus>, Error> {
         let worker = |rest: &[u8]| {
             let fields = Fields(rest);

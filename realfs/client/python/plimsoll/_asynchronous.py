@@ -162,7 +162,7 @@ class AsyncClient(BaseClient[TaskDriver]):
         return await self._ask(requests.open_queue(topic, queue, at))
 
     async def reserve(
-        self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = 60_000
+        self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = "default"
     ) -> list[Message | Gap]:
         """Reserves messages of a work queue. Nobody else gets them before the lease ends. `"default"` is the queue's lease."""
         return await self._driver.run(self._engine.poll(lambda ms: requests.reserve(topic, queue, max, ms, lease_ms), wait_ms))
@@ -174,11 +174,11 @@ class AsyncClient(BaseClient[TaskDriver]):
         idle_ms: int | None = None,
         topic: str | None = None,
         max: int = 1,
-        lease_ms: int = 60_000,
+        lease_ms: Lease = "default",
         first: int = 0,
     ) -> list[Message | Gap]:
         """Reserves again what was delivered and is not confirmed: what this consumer has, or, with `idle_ms`, what anybody has had for so long."""
-        return await self._ask(requests.claim(topic, queue, max, idle_ms, lease_ms, first))
+        return await self._driver.run(queues.claim(self._engine, topic, queue, max, idle_ms, lease_ms, first))
 
     async def confirm(self, queue: str, *offsets: Location, topic: str | None = None) -> None:
         """Says that reserved messages are done. They are never delivered again."""

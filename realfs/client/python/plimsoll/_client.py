@@ -244,7 +244,7 @@ class Client(BaseClient[ThreadDriver]):
         return self._ask(requests.open_queue(topic, queue, at))
 
     def reserve(
-        self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = 60_000
+        self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = "default"
     ) -> list[Message | Gap]:
         """Reserves messages of a work queue. Nobody else gets them before the lease ends. `"default"` is the queue's lease."""
         return self._driver.run(self._engine.poll(lambda ms: requests.reserve(topic, queue, max, ms, lease_ms), wait_ms))
@@ -256,11 +256,11 @@ class Client(BaseClient[ThreadDriver]):
         idle_ms: int | None = None,
         topic: str | None = None,
         max: int = 1,
-        lease_ms: int = 60_000,
+        lease_ms: Lease = "default",
         first: int = 0,
     ) -> list[Message | Gap]:
         """Reserves again what was delivered and is not confirmed: what this consumer has, or, with `idle_ms`, what anybody has had for so long."""
-        return self._ask(requests.claim(topic, queue, max, idle_ms, lease_ms, first))
+        return self._driver.run(queues.claim(self._engine, topic, queue, max, idle_ms, lease_ms, first))
 
     def confirm(self, queue: str, *offsets: Location, topic: str | None = None) -> None:
         """Says that reserved messages are done. They are never delivered again."""

@@ -8,7 +8,8 @@ from datetime import datetime
 from . import _requests as requests
 from ._engine import Engine
 from ._errors import Refused
-from ._requests import Setting
+from ._protocol import Gap, Message
+from ._requests import Lease, Setting
 from ._steps import Steps
 
 UNLISTED = {"timeout-ms": "0", "concurrency": "0", "rate": "0", "rate-period-ms": "1000"}
@@ -27,3 +28,12 @@ def create(
                 sentence = f"work queue {queue} exists already, with {name}={held.get(name)}; configure changes that"
                 raise Refused("BAD_REQUEST;cause=other-settings", sentence)
     return opened.is_new
+
+
+def claim(
+    engine: Engine, topic: str | None, queue: str, max: int, idle_ms: int | None, lease_ms: Lease, first: int
+) -> Steps[list[Message | Gap]]:
+    if lease_ms == "default":
+        # Unlike RESERVE, CLAIM takes only a number.
+        lease_ms = int((yield from engine.ask(requests.configure(topic, queue, {})))["lease-ms"])
+    return (yield from engine.ask(requests.claim(topic, queue, max, idle_ms, lease_ms, first)))

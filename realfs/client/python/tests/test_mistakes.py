@@ -22,6 +22,16 @@ class Blocking(Case):
         self.assertFalse(client.create_queue("q", rate_period_ms=1000, redis_lease="max-lease", **same))
         self.assertEqual(client.configure("q")["retry-ms"], "5000")
 
+    def test_without_a_lease_that_of_the_queue_holds(self):
+        self.start()
+        client = self.connect()
+        client.publish("job")
+        for queue, lease_ms in [("short", 30_000), ("long", 600_000)]:
+            client.create_queue(queue, lease_ms=lease_ms)
+            for take in (client.reserve, client.claim):
+                self.assertEqual(len(take(queue)), 1)
+                self.assertIn(client.pending(queue)[0].left_ms, range(lease_ms // 2, lease_ms + 1))
+
     def test_none_does_not_stand_for_everything(self):
         self.start()
         client = self.connect()

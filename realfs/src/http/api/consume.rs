@@ -12,7 +12,6 @@ use super::scope::{Scope, ScopeQuery};
 use crate::http::answer::Refusal;
 use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};
-use plimsoll_core::engine::queue_settings::QUEUE_SETTINGS;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -187,23 +186,6 @@ fn one() -> Max {
     Max(1)
 }
 
-/// The lease that was asked for, or else that of the queue.
-async fn lease(call: &Call, client: &mut AsyncClient, asked: Option<LeaseMs>) -> Result<u64, Refusal> {
-    // Programs rely on this default of the API, which is longer than that of a queue.
-    const DEFAULT_MS: u64 = 60_000;
-    if let Some(LeaseMs(lease_ms)) = asked {
-        return Ok(lease_ms);
-    }
-    let settings = match client.configure(call.topic(), call.group(), &[]).await {
-        // The first reserve creates the queue. Any other refusal comes again, for the request itself.
-        Err(Error::Broker(_)) => return Ok(DEFAULT_MS),
-        settings => settings?,
-    };
-    let row = QUEUE_SETTINGS.iter().find(|row| row.name == "lease-ms").expect("a queue has this setting");
-    let lease_ms = settings.iter().find(|(name, _)| name == row.name).and_then(|(_, value)| value.parse().ok());
-    Ok(lease_ms.filter(|lease_ms| *lease_ms != row.default).unwrap_or(DEFAULT_MS))
-}
-
 /// Reserve messages that nobody else has
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", params(ScopeQuery), request_body = Reserve)]
 pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
@@ -212,7 +194,7 @@ pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refus
     let mut client = call.consumer_in(scope, &consumer).await?;
     // The leases belong to the consumer's name, so any token will do.
     client.introduce_worker(&WorkerTerms { name: None, token: keep_leases.then_some(0), creates_no_queue: no_create });
-    let wanted = Wanted::OfQueue(call.group(), lease(&call, &mut client, lease_ms).await?);
+    let wanted = Wanted::OfQueue(call.group(), lease_ms.map_or(0, |LeaseMs(lease_ms)| lease_ms));
     let answer = call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0), scope).await;
     advise(&call, scope, answer).await
 }
@@ -370,12 +352,21 @@ pub(super) async fn extend(call: Call) -> Result<Json<Extended>, Refusal> {
     let Extend { consumer, position, offset, lease_ms } = call.body()?;
     let target = Target::new(offset, position, "")?;
     let mut client = call.consumer(&consumer).await?;
-    let lease_ms = lease(&call, &mut client, lease_ms).await?;
+    let lease_ms = match lease_ms {
+        Some(LeaseMs(lease_ms)) => lease_ms,
+        None => lease_of_queue(&call, &mut client).await?,
+    };
     match target {
         Target::Offset(offset) => client.extend(call.topic(), call.group(), offset, lease_ms).await?,
         Target::Position(job) => client.extend_job(call.topic(), call.group(), job, lease_ms).await?,
     }
     Ok(Json::new(&Extended { extended: target.offset(), position, lease_ms }))
+}
+
+async fn lease_of_queue(call: &Call, client: &mut AsyncClient) -> Result<u64, Error> {
+    let settings = client.configure(call.topic(), call.group(), &[]).await?;
+    let lease_ms = settings.iter().find(|(name, _)| name == "lease-ms").and_then(|(_, value)| value.parse().ok());
+    lease_ms.ok_or_else(|| Error::Protocol("the settings of a queue lack lease-ms".into()))
 }
 
 #[derive(Serialize, ToSchema)]

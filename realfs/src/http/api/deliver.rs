@@ -35,7 +35,7 @@ pub(super) enum Wanted<'a> {
     From(u64),
     /// The next ones of a group.
     OfGroup(&'a str),
-    /// The next ones of a work queue, for so many milliseconds.
+    /// The next ones of a work queue, for so many milliseconds. 0: for the lease of the queue.
     OfQueue(&'a str, u64),
     /// Dead letters, from this offset of their topic on.
     Failed(Failed<'a>, u64),

@@ -71,7 +71,7 @@ schema!(WaitMs as "WaitMs", integer(0, INTEGER_MAX, "How long to wait for the fi
 #[derive(Deserialize)]
 pub(super) struct LeaseMs(#[serde(deserialize_with = "positive")] pub(super) u64);
 
-schema!(LeaseMs as "LeaseMs", integer(1, 86_400_000, "How long the messages stay reserved. The default is the lease-ms of the queue if that was changed, or else 60000"));
+schema!(LeaseMs as "LeaseMs", integer(1, 86_400_000, "How long the messages stay reserved. By default: lease-ms"));
 
 #[derive(Deserialize)]
 pub(super) struct Name(pub(super) String);
