@@ -1,8 +1,10 @@
 //! In every protocol a work queue delivers the highest priority first (P28).
 
 use crate::common::plain;
-use crate::kafka_client::{Kafka, record};
+use crate::kafka_client::{Kafka, only_partition, record, result};
 use crate::streams::{resp, told};
+use plimsoll_sim::kafka::records::{ANYBODY, Record, compressed};
+use plimsoll_sim::kafka::transactions::Producer;
 use plimsoll_sim::kafka::wire::Parts;
 use serde_json::json;
 
@@ -11,10 +13,14 @@ fn with_jobs() -> Kafka {
     let mut k = Kafka::new(plain());
     k.expect("CREATE @t priorities=3\nENABLE partitions\nOPEN @t g start", "CREATED t…OPENED …");
     k.expect("PUB @t DURABLE low", "OK 0 DURABLE");
-    k.append(("t", 1), &[record("k", Some("middle"))]);
+    k.append(("t", 1), &[with_priority("1")]);
     let client = k.h.connect();
     assert!(k.h.ask(client, &resp("XADD t#2 * value high")).starts_with('$'));
     k
+}
+
+fn with_priority(priority: &str) -> Record {
+    Record { headers: vec![("plimsoll-priority".into(), Some(priority.into()))], ..record("k", Some("middle")) }
 }
 
 /// The partitions from which a worker gets its next jobs.
@@ -57,6 +63,36 @@ fn p28_a_share_consumer_gets_one_priority_at_a_time() {
         let response = k.call("ShareFetch", body);
         let with_jobs = response.partitions().filter(|partition| !partition.list("acquired").is_empty());
         assert!(with_jobs.map(|partition| partition.int("index")).eq([priority]), "{response}");
+    }
+}
+
+#[test]
+fn p28_a_record_of_kafka_gets_only_the_priority_that_it_names() {
+    const INVALID_RECORD: i64 = 87;
+    let (mut k, plain) = (with_jobs(), record("k", Some("newsletter")));
+    let response = k.call("InitProducerId", json!({"transaction": "shop", "timeout": 60_000}));
+    let mut producer = Producer::initialized("shop", &response).unwrap();
+    k.call("AddPartitionsToTxn", producer.add_partitions(&[("t", 0), ("t", 2)]));
+    for codec in 0..=4 {
+        for (index, first, second, is_stored) in [
+            (2, with_priority("2"), plain.clone(), false),
+            (2, with_priority("2"), with_priority("1"), false),
+            (2, with_priority("2"), with_priority("high"), false),
+            (0, plain.clone(), with_priority("2"), false),
+            (2, with_priority("2"), with_priority("2"), true),
+            (0, plain.clone(), with_priority("0"), true),
+        ] {
+            let (place, records) = (("t", index), [first, second]);
+            let expected = if is_stored { None } else { Some(INVALID_RECORD) };
+            assert_eq!(k.produce(place, &compressed(ANYBODY, codec, &records)).err(), expected);
+            let part = only_partition(&k.call("Produce", producer.produce(place, codec, &records)));
+            assert_eq!(result(&part).err(), expected, "{part}");
+            if is_stored {
+                producer.advance(place, records.len());
+            } else {
+                assert!(part.to_string().contains(&format!("header plimsoll-priority={index}")), "{part}");
+            }
+        }
     }
 }
 

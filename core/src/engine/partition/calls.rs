@@ -34,6 +34,7 @@ impl Partition {
         ProduceRules {
             message_bytes_max: self.message_bytes_max(),
             records: self.topic.kafka_configs().record_rules(),
+            priorities: self.priority().map_or(0, |_| self.count()),
             features: cx.io.enabled_features(),
             decoders: cx.io.decoders(),
         }

@@ -72,6 +72,8 @@ pub(crate) struct ProduceRules {
     /// 0: the topic has no limit of its own.
     pub(crate) message_bytes_max: u32,
     pub(crate) records: RecordRules,
+    /// How many priorities the topic has. 0: none.
+    pub(crate) priorities: u32,
     /// Frames with these features may be stored without the command `EnableFeatures`.
     pub(crate) features: FrameFeatures,
     pub(crate) decoders: Decoders,

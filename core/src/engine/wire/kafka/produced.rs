@@ -33,6 +33,8 @@ use core::ops::RangeInclusive;
 const PRODUCER_FROM: usize = 43;
 /// About how many times longer it takes to check a batch of the same size if it is compressed.
 const UNPACKING_FACTOR: usize = 8;
+/// The header with which a producer says that it has chosen a partition as the priority.
+const PRIORITY_HEADER: &str = "plimsoll-priority";
 
 /// A batch whose checksum is right.
 pub(super) struct ProducedBatch<'a> {
@@ -43,6 +45,8 @@ pub(super) struct ProducedBatch<'a> {
     /// All that the producer has sent.
     bytes: &'a Bytes,
     rules: &'a ProduceRules,
+    /// That of its partition. `None`: the topic has no priorities.
+    priority: Option<u32>,
     /// See [`batch_bytes_max`].
     bytes_max: usize,
 }
@@ -74,6 +78,7 @@ impl<'a> ProducedBatch<'a> {
     /// Reads the head of the one batch that a request has for a partition.
     pub(super) fn parse(
         bytes: &'a Bytes,
+        partition: u32,
         rules: &'a ProduceRules,
         message_bytes_max: u32,
     ) -> Outcome<ProducedBatch<'a>> {
@@ -116,7 +121,8 @@ impl<'a> ProducedBatch<'a> {
             }
             head.flags |= flag::TRANSACTIONAL;
         }
-        Ok(ProducedBatch { head, count: count as u32, checksum, bytes, rules, bytes_max })
+        let priority = (partition < rules.priorities).then_some(partition);
+        Ok(ProducedBatch { head, count: count as u32, checksum, bytes, rules, priority, bytes_max })
     }
 
     pub(super) fn is_transactional(&self) -> bool {
@@ -140,10 +146,10 @@ impl<'a> ProducedBatch<'a> {
 
     /// `None`: the check has failed. The script repeats it with the real limit, and so finds the error.
     async fn check_in_thread(&self, client: &Client, bytes_max: usize, may_keep: bool) -> Option<CheckedBatch> {
-        let ProducedBatch { head, count, checksum, .. } = *self;
+        let ProducedBatch { head, count, checksum, priority, .. } = *self;
         let (bytes, rules, wall_ms) = (self.bytes.clone(), *self.rules, client.wall_ms());
         let check = move || {
-            let batch = ProducedBatch { head, count, checksum, bytes: &bytes, rules: &rules, bytes_max };
+            let batch = ProducedBatch { head, count, checksum, bytes: &bytes, rules: &rules, priority, bytes_max };
             at_once(batch.check_with(Runner::Thread { wall_ms }, 0, may_keep)).ok()
         };
         client.compute(2 * bytes_max, check).await
@@ -293,6 +299,9 @@ impl<'a> ProducedBatch<'a> {
                         .map_err(|expected| invalid(&format!("a header of record {index} is not {expected}")))?;
                 }
             }
+            if let Some(priority) = self.priority {
+                check_priority(&record, index, priority)?;
+            }
             if record_bytes_max.is_some_and(|max| record.bytes > max) {
                 return Err(invalid(&format!("record {index} exceeds the topic's max.decompressed.message.bytes")));
             }
@@ -358,6 +367,21 @@ struct Scan<'a> {
     refusal_if_new: Option<RequestError>,
     /// Consumers would read the same from these records as the broker does.
     is_portable: bool,
+}
+
+/// A producer's default partitioner picks any partition. So a record must name the priority that it gets there (P28).
+fn check_priority(record: &Record<'_>, index: usize, priority: u32) -> Outcome<()> {
+    let named = match record.headers().filter(|(name, _)| *name == PRIORITY_HEADER.as_bytes()).last() {
+        Some((_, value)) => str::from_utf8(value.unwrap_or_default()).ok().and_then(|text| text.parse().ok()),
+        None => Some(0),
+    };
+    if named == Some(priority) {
+        return Ok(());
+    }
+    Err(invalid(&format!(
+        "each partition of this topic is a priority, so record {index} needs the header {PRIORITY_HEADER}={priority} \
+         in partition {priority}; name the partition of each record, 0 for the normal priority"
+    )))
 }
 
 /// Appends what a record has after its length, in the shortest form.

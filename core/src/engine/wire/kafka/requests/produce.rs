@@ -224,7 +224,7 @@ async fn prepare(
     let rules = target.rules.as_ref().map_err(Failure::clone)?;
     let own_limit = Some(rules.message_bytes_max).filter(|max| *max > 0);
     let message_bytes_max = own_limit.unwrap_or(exchange.message_bytes_max);
-    let produced = ProducedBatch::parse(bytes, rules, message_bytes_max)?;
+    let produced = ProducedBatch::parse(bytes, place.index, rules, message_bytes_max)?;
     let transactional_id = target.transactional_id_for(&produced)?;
     // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second
     // must not overtake it.
