@@ -131,3 +131,28 @@ fn p15_a_job_that_is_released_keeps_its_deliveries_and_its_promotion_across_rest
     }
     shop.expect(worker, "RESERVE q 1 0 60000\nRELEASE q 0 60000\nPROMOTE q 0", "PROMOTED 1");
 }
+
+#[test]
+fn p15_a_consumer_with_a_name_keeps_its_jobs_through_a_restart() {
+    use crate::kafka_client::Kafka;
+    use crate::streams::{resp, told};
+    let redis = |k: &mut Kafka, command: &str| {
+        let client = k.h.connect();
+        told(&k.h.ask(client, &resp(command)))
+    };
+    let mut k = Kafka::new(crate::common::plain());
+    k.expect("CREATE @t\nOPEN @t q start concurrency=3", "CREATED t | OPENED 0 new");
+    k.expect(&"PUB @t DURABLE job\n".repeat(4), "…OK 3 DURABLE…");
+    assert!(redis(&mut k, "XREADGROUP GROUP q anna COUNT 2 STREAMS t >").contains("job"));
+    assert!(redis(&mut k, "XCLAIM t q bert 0 1-1 JUSTID").contains("1-1"));
+    k.expect("CONSUMER cleo\nRESERVE @t q 1 0 60000", "…MSG 2 …");
+    for _ in 0..2 {
+        k.restart();
+        assert!(!redis(&mut k, "XREADGROUP GROUP q dora STREAMS t >").contains("job"));
+        for (name, id) in [("anna", "0-1"), ("bert", "1-1"), ("cleo", "2-1")] {
+            let pending = redis(&mut k, &format!("XPENDING t q - + 9 {name}"));
+            assert!(pending.contains(id) && pending.matches(name).count() == 1, "{pending}");
+        }
+    }
+    k.expect("CONSUMER cleo\nCONFIRM @t q 2", "…CONFIRMED 1");
+}

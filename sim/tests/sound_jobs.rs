@@ -163,7 +163,7 @@ fn p15_every_command_of_redis_makes_the_last_delivery_alone() {
         assert_eq!(first.matches("sound").count(), JOBS - 1);
         let ids: Vec<&str> = first.lines().filter(|line| line.contains('-')).take(JOBS / 2).collect();
         if again.ends_with('>') {
-            k.restart();
+            k.h.advance_ms(plain().lease_ms_max + 1000);
         }
         let mut done = 0;
         for _ in 0..=JOBS {

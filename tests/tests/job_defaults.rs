@@ -270,17 +270,13 @@ fn an_id_that_is_too_long_to_keep_is_told_and_still_found() {
 fn the_api_takes_ids_keeps_leases_and_lists_done_jobs() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);
-    let post = |page: &str, verb: &str, body: Value| {
-        let line = format!("POST /v1/topics/default/queues/q/{verb}");
-        let (status, _, answer) = request(page, &line, &[("Content-Type", "application/json")], &body.to_string());
-        (status, answer)
-    };
+    let post = |page: &str, verb: &str, body: Value| post_to(page, "q", verb, &body);
     let document: Value = get(&page, "/v1/openapi.json").parse().unwrap();
     for schema in ["Cancel", "Promote"] {
         assert_eq!(document["components"]["schemas"][schema]["oneOf"][2], json!({"required": ["id"]}));
     }
-    assert_eq!(post(&page, "reserve", json!({"no_create": true})).0, 404);
-    assert_eq!(post(&page, "reserve", json!({})).0, 200);
+    assert_eq!(post(&page, "reserve", json!({"consumer": "http", "no_create": true})).0, 404);
+    assert_eq!(post(&page, "reserve", json!({"consumer": "http"})).0, 200);
     for id in ["a", "b", "c"] {
         says(broker.address(), &format!("pub x --delay 1h --id {id}"));
     }
@@ -288,13 +284,13 @@ fn the_api_takes_ids_keeps_leases_and_lists_done_jobs() {
     let statuses = [("cancel", "c"), ("cancel", "c"), ("cancel", "d"), ("promote", "a"), ("retry", "a")]
         .map(|(verb, id)| post(&page, verb, json!({"id": id})).0);
     assert_eq!(statuses, [200, 409, 404, 200, 404]);
-    assert!(post(&page, "reserve", json!({"keep_leases": true})).1.contains(r#""id_text":"a""#));
+    assert!(post(&page, "reserve", json!({"consumer": "http", "keep_leases": true})).1.contains(r#""id_text":"a""#));
     drop(broker);
 
     let (_broker, page) = broker_with_page(data.path(), &[]);
     assert_eq!(post(&page, "reject", json!({"offset": 0})).0, 200);
     assert_eq!(post(&page, "retry", json!({"id": "a"})).0, 200);
-    assert!(post(&page, "reserve", json!({"wait_ms": 5000})).1.contains(r#""id_text":"a""#));
+    assert!(post(&page, "reserve", json!({"consumer": "http", "wait_ms": 5000})).1.contains(r#""id_text":"a""#));
     assert_eq!(post(&page, "confirm", json!({"offsets": [3]})).0, 200);
     let done: Value = get(&page, "/v1/topics/default/queues/q/done").parse().unwrap();
     assert_eq!(["position", "id_text", "consumer"].map(|field| &done["done"][0][field]), ["0:3", "a", "http"]);
@@ -312,6 +308,25 @@ fn a_reservation_over_http_has_the_lease_of_its_queue() {
         let left_ms = pending["pending"][0]["left_ms"].as_u64().unwrap();
         assert!((lease_ms / 2..=lease_ms).contains(&left_ms), "{pending}");
     }
+}
+
+#[test]
+fn p15_a_worker_over_http_has_a_name_and_keeps_its_job_through_a_restart() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    says(broker.address(), "queue create q --concurrency 1 --lease 1h");
+    says(broker.address(), "pub x y");
+    let (status, answer) = post_to(&page, "q", "reserve", &json!({}));
+    assert!(status == 400 && answer.contains("a name that no other worker has"), "{answer}");
+    let document: Value = get(&page, "/v1/openapi.json").parse().unwrap();
+    assert_eq!(document["components"]["schemas"]["Reserve"]["required"], json!(["consumer"]));
+    assert!(post_to(&page, "q", "reserve", &json!({"consumer": "anna"})).1.contains(r#""value":"x""#));
+    drop(broker);
+
+    let (_broker, page) = broker_with_page(data.path(), &[]);
+    assert_eq!(post_to(&page, "q", "reserve", &json!({"consumer": "bert"})).1.trim(), r#"{"messages":[]}"#);
+    let confirm = |name: &str| post_to(&page, "q", "confirm", &json!({"consumer": name, "offsets": [0]})).0;
+    assert_eq!(["bert", "anna"].map(confirm), [409, 200]);
 }
 
 fn post_to(page: &str, queue: &str, verb: &str, body: &Value) -> (u16, String) {

@@ -3,6 +3,7 @@
 //! and the last one comes alone.
 
 use super::{durability, offsets};
+use crate::clients::ALL_REDIS;
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
@@ -146,7 +147,8 @@ pub(super) fn count_deliveries(
         let durable_limit = delivery_limit(history, job, disk, Layer::Platter);
         // A release that was sent after the request can have taken this delivery back.
         let (count, released) = if before.released > sent.moment { (count - 1, before.released) } else { (count, 0) };
-        let deliveries = Deliveries { replies: before.replies + 1, count, answered, durable_limit, released };
+        let had_name = before.had_name || ALL_REDIS.contains(&sent.client);
+        let deliveries = Deliveries { replies: before.replies + 1, count, answered, durable_limit, released, had_name };
         history.logs[log].deliveries.insert((queue, offset), deliveries);
     }
     Ok(())
@@ -188,7 +190,7 @@ pub(super) fn lease(history: &History, Job { log, queue, offset }: Job, since: M
     (!may_run_again).then_some(*lease)
 }
 
-/// The broker ends, and this client has asked that its leases outlast that.
+/// The broker ends, and this client has a name, or has asked that its leases outlast that.
 pub(crate) fn leases_last(history: &mut History, client: usize) {
     for lease in history.logs.iter_mut().flat_map(|log| log.leases.values_mut()) {
         if lease.client == client {
@@ -211,7 +213,7 @@ pub(crate) fn lasting_jobs(history: &History, client: usize) -> BTreeSet<(usize,
 pub(super) fn held_max(history: &History, log: usize, queue: Queue) -> usize {
     let known = &history.logs[log];
     let may_be_kept = |offset: u64, deliveries: &Deliveries| {
-        history.has_lasting_leases
+        (history.has_lasting_leases || deliveries.had_name)
             && deliveries.answered < history.process.started
             && known.cells.may_be(Cell::Done(queue, offset), NONE, history.process.started)
     };

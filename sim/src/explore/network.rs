@@ -116,8 +116,10 @@ impl World {
             requests::interrupted(&mut self.history, moment);
         }
         let is_closed_by_stop = self.history.process.is_stopping && self.machine.received(connection).is_none();
-        let is_worker = self.history.has_lasting_leases && WORKERS.contains(&number);
-        if is_worker && (!self.machine.is_running() || is_closed_by_stop) {
+        let has_token = self.history.has_lasting_leases && WORKERS.contains(&number);
+        if (has_token || crate::clients::ALL_REDIS.contains(&number))
+            && (!self.machine.is_running() || is_closed_by_stop)
+        {
             queues::leases_last(&mut self.history, number);
         }
         requests::disconnected(&mut self.history, number);

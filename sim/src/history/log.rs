@@ -100,6 +100,8 @@ pub(crate) struct Deliveries {
     pub(crate) durable_limit: Option<u64>,
     /// When a release was sent that may have taken the last one back. 0: none was.
     pub(crate) released: Moment,
+    /// One of them went to a consumer with a name, whose leases outlast a restart.
+    pub(crate) had_name: bool,
 }
 
 /// The consumer that relies on leader epochs.

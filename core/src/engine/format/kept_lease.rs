@@ -19,6 +19,11 @@ const HOLDER_MAX: u64 = u64::MAX >> (1 + SECONDS_BITS);
 pub struct Holder(pub u64);
 
 impl Holder {
+    /// A consumer with this name.
+    pub(crate) fn named(name: &str) -> Holder {
+        Holder::of(name, 0)
+    }
+
     pub(crate) fn of(name: &str, token: u64) -> Holder {
         let mut hasher = SipHasher24::new_with_keys(token, 0);
         hasher.write(name.as_bytes());

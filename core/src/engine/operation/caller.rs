@@ -163,7 +163,7 @@ impl Caller {
     /// Whose leases from before a restart it may take up.
     pub(crate) fn holder(&self) -> Option<Holder> {
         match &*self.0.name.borrow() {
-            Some(name) => Some(Holder::of(name, 0)),
+            Some(name) => Some(Holder::named(name)),
             // The highest bit tells a token from a consumer that is named as the user.
             None => self.usage().token.map(|token| Holder::of(self.principal().name(), token | 1 << 63)),
         }

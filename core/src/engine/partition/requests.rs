@@ -142,7 +142,7 @@ impl Partition {
             QueueCommand::Reassign { ref claim, lease_ms } => {
                 let (queue, topic) = self.queue(group)?;
                 let lease_ms = queue.lease_ms_for(cx, op, Some(lease_ms));
-                done(queue.reassign(cx, topic, op, (claim, lease_ms)))
+                Ok(queue.reassign(cx, topic, op, (claim, lease_ms)))
             }
             QueueCommand::Confirm { ref offsets, any, level } => {
                 let (queue, topic) = self.queue(group)?;

@@ -161,8 +161,10 @@ pub(super) async fn seek(call: Call) -> Result<Json<Committed>, Refusal> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Reserve {
-    #[serde(default)]
-    consumer: Consumer,
+    /// Workers with the same name could settle each other's messages, so this request has no default
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Consumer, required = true)]
+    consumer: Option<Consumer>,
     #[serde(default = "one")]
     #[schema(default = one)]
     max: Max,
@@ -174,9 +176,10 @@ struct Reserve {
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = LeaseMs)]
     lease_ms: Option<LeaseMs>,
-    /// The leases outlast a restart of the broker, so this consumer can still confirm the messages
-    #[serde(default)]
-    keep_leases: bool,
+    /// Has no effect: leases always outlast a restart of the broker
+    #[serde(default, rename = "keep_leases")]
+    #[schema(deprecated)]
+    _keep_leases: bool,
     /// Refuse a missing queue. Otherwise it is created, also after a deletion, and delivers every message again
     #[serde(default)]
     no_create: bool,
@@ -189,11 +192,12 @@ fn one() -> Max {
 /// Reserve messages that nobody else has
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", params(ScopeQuery), request_body = Reserve)]
 pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
-    let Reserve { consumer, max, wait_ms, partitions, lease_ms, keep_leases, no_create } = call.body()?;
+    let Reserve { consumer, max, wait_ms, partitions, lease_ms, no_create, .. } = call.body()?;
+    let advice = "send a name that no other worker has, here and in each request about its messages";
+    let consumer = consumer.ok_or_else(|| Refusal::invalid("consumer", advice))?;
     let scope = partitions.scope(&call)?;
     let mut client = call.consumer_in(scope, &consumer).await?;
-    // The leases belong to the consumer's name, so any token will do.
-    client.introduce_worker(&WorkerTerms { name: None, token: keep_leases.then_some(0), creates_no_queue: no_create });
+    client.introduce_worker(&WorkerTerms { creates_no_queue: no_create, ..WorkerTerms::default() });
     let wanted = Wanted::OfQueue(call.group(), lease_ms.map_or(0, |LeaseMs(lease_ms)| lease_ms));
     let answer = call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0), scope).await;
     advise(&call, scope, answer).await

@@ -119,6 +119,7 @@ impl Queue {
             return Ok(wait);
         }
         let consumer = op.caller.consumer();
+        self.take_up_by_name(&consumer);
         let max = request.max.min(self.reservations_left(cx, op, reserved)?);
         topic.visible(cx)?;
         if request.shares_reply && self.delivers_alone(cx, topic, None) {

@@ -659,7 +659,7 @@ impl LeaseTable {
 
     /// The same for a claim that counts no delivery. Redis's consumers extend their leases in this way, so it neither
     /// restarts the timeout nor takes a message back after it. Returns whether the consumer has got it.
-    pub(super) fn reassign(&mut self, offset: Offset, now: Instant, size: u32) -> bool {
+    pub(super) fn reassign(&mut self, offset: Offset, now: Instant, size: u32, kept: Option<KeptLease>) -> bool {
         let Pending { state: LeaseState::Reading { claim: Some(claim), .. }, has_timed_out, .. } =
             &self.pending[&offset]
         else {
@@ -670,7 +670,7 @@ impl LeaseTable {
             return false;
         }
         let before = claim.before.clone();
-        let delivery = Delivery { kept: None, ..before.state.delivery().unwrap_or(Delivery::new(now, size)) };
+        let delivery = Delivery { kept, ..before.state.delivery().unwrap_or(Delivery::new(now, size)) };
         self.note_end_of_lease(offset, &before, true);
         self.lease_counting(offset, delivery, 0, 0);
         true

@@ -82,13 +82,16 @@ impl Queue {
 
     /// `filter`: only messages that were not delivered for so many milliseconds, and that this consumer has.
     pub(in crate::engine::partition) fn pending(
-        &self,
+        &mut self,
         cx: &Context,
         op: &Operation,
         (from, max): (Offset, u64),
         filter: (u64, Option<&Consumer>),
     ) -> Vec<PendingJob> {
         cx.io.spend(self.share.pending() * meter::ENTRY);
+        if let (_, Some(consumer)) = filter {
+            self.take_up_by_name(consumer);
+        }
         let shown = |consumer: &Consumer| {
             let (connection, mut name) = self.shown(consumer);
             if op.is_for_streams {

@@ -6,7 +6,7 @@ use crate::engine::api::{Claim, Level, Reply};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::format::journal::encode_checkpoint;
+use crate::engine::format::journal::{encode_abort, encode_checkpoint};
 use crate::engine::format::queue_state::encode_cancellations;
 use crate::engine::log::admit::JournalAppend;
 use crate::engine::log::commit::PendingReply;
@@ -107,20 +107,34 @@ impl Queue {
         topic: &PartitionState,
         op: &Operation,
         (claim, lease_ms): (&Claim, u64),
-    ) -> Reply {
+    ) -> Outcome {
         if topic.is_paused(&self.name) {
-            return Reply::Reassigned(alloc::vec::Vec::new());
+            return Outcome::Done(Reply::Reassigned(alloc::vec::Vec::new()));
+        }
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return wait;
         }
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let (slots, lease) = (self.allowance(cx.now()).slots, cx.now()..cx.now().after_ms(lease_ms));
         let mut taken = self.share.claim(claim, None, false, slots, reader, lease);
         let size = taken.len() as u32;
-        taken.retain(|taken| self.share.reassign(taken.offset, cx.now(), size));
-        if !taken.is_empty() {
-            self.note_member(cx, op);
+        let kept = Queue::kept_lease(&op.caller, lease_ms);
+        taken.retain(|taken| self.share.reassign(taken.offset, cx.now(), size, kept));
+        let reply = Reply::Reassigned(taken.iter().map(|taken| taken.offset.0).collect());
+        let (Some(kept), Some(last)) = (kept, taken.last()) else {
+            self.changed(cx, topic);
+            return Outcome::Done(reply);
+        };
+        self.note_member(cx, op);
+        // The reply waits until these records are written. Before that a start finds the earlier holders, or none.
+        cx.outbox.push(op.id, Output::Held(reply));
+        for job in &taken {
+            let answered = (job.offset == last.offset).then_some(op.id);
+            self.journal.push(encode_abort(job.offset.0, kept.as_due_ms()), answered);
         }
+        self.journal.flush(cx, &self.share);
         self.changed(cx, topic);
-        Reply::Reassigned(taken.iter().map(|taken| taken.offset.0).collect())
+        Outcome::Pending
     }
 
     /// Lists the consumer of this name from now on, or no longer. Returns whether it was listed.
@@ -132,6 +146,7 @@ impl Queue {
         is_one: bool,
     ) -> bool {
         let name = op.caller.full_name(name);
+        self.take_up_by_name(&Consumer::Named(name.clone()));
         let was_one = self.members.has(&name) || self.share.reserved_by(&Consumer::Named(name.clone())) > 0;
         match is_one {
             true if was_one => {}

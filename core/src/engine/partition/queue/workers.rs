@@ -1,5 +1,5 @@
-//! What a queue does for a connection that has sent `WORKER` with a token: its leases outlast a restart, and its worker
-//! does not get a job that it still runs (P15).
+//! What a queue does for a consumer with a name, and for a connection that has sent `WORKER` with a token: its leases
+//! outlast a restart, and its worker does not get a job that it still runs (P15).
 //!
 //! The record of a reservation names the holder, and is written before the reply. It is not forced.
 //!
@@ -19,7 +19,7 @@ use crate::engine::context::Context;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::journal::{self, Reason};
-use crate::engine::format::kept_lease::KeptLease;
+use crate::engine::format::kept_lease::{Holder, KeptLease};
 use crate::engine::operation::{Caller, Consumer, HandlerResult, Operation, Outcome};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
@@ -40,8 +40,21 @@ impl Queue {
     /// What the journal is to keep of a lease that the caller gets.
     #[inline]
     pub(super) fn kept_lease(caller: &Caller, lease_ms: u64) -> Option<KeptLease> {
-        let has_asked = caller.usage().token.is_some();
-        has_asked.then(|| caller.holder()).flatten().map(|holder| KeptLease::new(holder, lease_ms))
+        caller.holder().map(|holder| KeptLease::new(holder, lease_ms))
+    }
+
+    /// Gives a consumer with a name all jobs that it had before a restart. The journal has only a hash of that name, so
+    /// lists and limits can't count them as its own before a request has named it.
+    #[inline]
+    pub(super) fn take_up_by_name(&mut self, consumer: &Consumer) {
+        if let Consumer::Named(name) = consumer
+            && self.share.has_absent_holders()
+        {
+            let holder = Holder::named(name);
+            for job in self.share.jobs_of(&Consumer::Absent(holder)) {
+                self.share.take_up(job, holder, consumer.clone());
+            }
+        }
     }
 
     /// Gives the caller those of these jobs that it had before a restart, or on a connection whose end is not known.
