@@ -137,6 +137,7 @@ fn a_failed_job_is_retried_for_its_queue_alone() {
     let broker = Broker::start(&["--max-deliveries", "1"]);
     broker.ok("pub a b c");
     broker.ok("queue work ship --count 3 --exec true");
+    broker.ok("queue create mail");
     // The error is the end of a long output. A process that is left behind does not hold the worker up.
     let exec =
         r"seq 5000 >&2; printf '\033[2J%s!' $(cat) >&2; (while kill -0 $PPID 2>&-; do sleep 0.1; done) >&- & exit 1";
@@ -167,7 +168,7 @@ fn a_failed_job_is_retried_for_its_queue_alone() {
 fn a_misspelt_queue_or_group_is_told_or_refused() {
     let broker = Broker::start(&[]);
     broker.ok("pub a b");
-    broker.ok("queue work send --count 2 --exec true");
+    broker.ok("queue create send --from end");
     broker.ends("queue work sned --no-create --exec true", 1, "no work queue sned, only send; correct the name");
     let work =
         |line: &str| broker.run(&format!("queue work {line} --wait 0s --exec true").split(' ').collect::<Vec<_>>());
@@ -176,7 +177,11 @@ fn a_misspelt_queue_or_group_is_told_or_refused() {
     let (code, _, error) = work("sned --jobs 3 --lease 1m");
     assert!(code == 0 && error.contains(told) && error.lines().count() == 1, "{error}");
     assert_eq!(work("sned").2, "");
-    assert!(work("late --from 1").2.contains("with 1 message to deliver; the topic already has send, sned;"));
+    for line in ["late", "late --from 1"] {
+        let (code, _, error) = work(line);
+        assert!(code == 1 && error.contains("it would run jobs again that sned has finished"), "{error}");
+    }
+    assert!(work("late --from end").2.contains("with 0 messages to deliver; the topic already has send, sned;"));
 
     // A list has only the short form of such a name.
     let long = "g".repeat(249);
@@ -275,6 +280,7 @@ fn redrive_passes_over_them_for_a_user_who_may_not_see_metrics() {
 
 fn redrive_after_a_deletion(broker: &Broker) {
     let fail = |queue: &str, letters: usize| {
+        broker.ok(&format!("queue create {queue} --topic t"));
         broker.ok(&format!("queue work {queue} --topic t --count 1 --exec false"));
         let begun = Instant::now();
         while broker.json("queue failed --topic t").as_array().unwrap().len() < letters {

@@ -156,3 +156,43 @@ fn p15_a_consumer_with_a_name_keeps_its_jobs_through_a_restart() {
     }
     k.expect("CONSUMER cleo\nCONFIRM @t q 2", "…CONFIRMED 1");
 }
+
+#[test]
+fn p15_a_worker_creates_no_queue_that_repeats_work() {
+    use crate::kafka_client::Kafka;
+    for partitions in [1, 3] {
+        let mut k = Kafka::new(crate::common::plain());
+        let expect =
+            |k: &mut Kafka, requests: &str, reply: &str| k.expect(&format!("ENABLE partitions\n{requests}"), reply);
+        let refuses = |k: &mut Kafka, queue: &str, reason: &str| {
+            let reply = format!("…ERR NO_GROUP …{reason}…plimsoll queue create…");
+            expect(k, &format!("WORKER no-create\nOPEN @t {queue} start"), &reply);
+            expect(k, &format!("ENABLE guarded-queues\nRESERVE @t {queue} 1 0 1000"), &reply);
+            if partitions > 1 {
+                expect(k, &format!("ENABLE guarded-queues\nRESERVE @t#2 {queue} 1 0 1000"), &reply);
+            }
+        };
+        let last = if partitions > 1 { "t#2" } else { "t" };
+        expect(
+            &mut k,
+            &format!("CREATE @t partitions={partitions}\nPUB @{last} DURABLE a\nPUB @{last} DURABLE b"),
+            "…OK 1 …",
+        );
+        // Nothing is finished yet, also while a job runs.
+        expect(&mut k, "ENABLE guarded-queues\nCONSUMER anna\nRESERVE @t send 2 0 60000", "…MSG 1 b…");
+        expect(&mut k, "WORKER no-create\nOPEN @t unused start\nDELETE @t unused", "…OPENED 0 new…DELETED …");
+        refuses(&mut k, "unused", "it was deleted");
+        expect(&mut k, "WORKER no-create\nOPEN @t audit start", "…OPENED 0 new…");
+
+        expect(&mut k, &format!("CONSUMER anna\nCONFIRM @{last} send 1"), "…CONFIRMED 1");
+        refuses(&mut k, "sned", "that send has finished");
+        expect(&mut k, "DELETE @t send", "…DELETED …");
+        for _ in 0..2 {
+            refuses(&mut k, "send", "it was deleted");
+            refuses(&mut k, "sned", "that a deleted queue has finished");
+            k.restart();
+        }
+        expect(&mut k, "WORKER no-create\nOPEN @t later end", "…OPENED … new…");
+        expect(&mut k, "ENABLE guarded-queues\nOPEN @t send start\nRESERVE @t send 1 0 1000", "…OPENED 0 new…MSG 0 a…");
+    }
+}

@@ -329,6 +329,36 @@ fn p15_a_worker_over_http_has_a_name_and_keeps_its_job_through_a_restart() {
     assert_eq!(["bert", "anna"].map(confirm), [409, 200]);
 }
 
+#[test]
+fn p15_no_worker_runs_finished_jobs_again_in_a_queue_of_its_own_making() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    let address = broker.address();
+    says(address, "pub x");
+    says(address, "queue work send --count 1 --exec true");
+    let refuses = |queue: &str, reason: &str| {
+        let (status, answer) = post_to(&page, queue, "reserve", &json!({"consumer": "anna"}));
+        assert!(status == 404 && answer.contains(reason), "{answer}");
+        let mut client = plimsoll_client::Client::connect(address, Default::default()).unwrap();
+        assert!(client.reserve(None, queue, 1, 0, 0, false).unwrap_err().to_string().contains(reason));
+        let worker = plimsoll_client::Worker::new(address, None, queue);
+        assert!(worker.run(|_| panic!("the job runs again")).unwrap_err().to_string().contains(reason));
+        let told = says(address, &format!("queue work {queue} --wait 0s --exec true"));
+        assert!(told.contains(reason) && told.contains("plimsoll queue create"), "{told}");
+    };
+    refuses("sned", "that send has finished");
+    says(address, "queue delete send --yes");
+    refuses("send", "it was deleted");
+
+    // The connection of this reservation is used again.
+    assert_eq!(post_to(&page, "send", "reserve", &json!({"consumer": "anna", "no_create": true})).0, 404);
+    assert_eq!(
+        request(&page, "PUT /v1/topics/default/queues/send", &[("Content-Type", "application/json")], "{}").0,
+        200
+    );
+    assert!(post_to(&page, "send", "reserve", &json!({"consumer": "anna"})).1.contains(r#""value":"x""#));
+}
+
 fn post_to(page: &str, queue: &str, verb: &str, body: &Value) -> (u16, String) {
     let line = format!("POST /v1/topics/default/queues/{queue}/{verb}");
     let (status, _, answer) = request(page, &line, &[("Content-Type", "application/json")], &body.to_string());

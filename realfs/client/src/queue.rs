@@ -145,7 +145,8 @@ requests! {
     /// Makes a work queue that delivers the messages from this place on. One that is there already stays as it is, so every consumer can call this when it
     /// starts. Returns the first offset that the queue has not delivered.
     ///
-    /// Without it, the first `reserve` makes a queue that begins with the first message.
+    /// Without it, the first `reserve` makes a queue that begins with the first message. It fails with
+    /// [`Code::NoGroup`](crate::Code::NoGroup) instead if that queue was deleted, or would run finished jobs again.
     fn open(topic: Option<&str>, group: &str, at: SeekTo) -> u64 {
         ask("OPEN", topic, &[Word::Name(group), Word::Place(at)], "OPENED ", first_number)
     }
@@ -277,6 +278,7 @@ impl<T: Transport> Session<T> {
         lease_ms: u64,
         meta: bool,
     ) -> Result<Batch<'_>, Error> {
+        self.ask_for_guarded_queues();
         let lease = if lease_ms == 0 { Word::Text("default") } else { Word::Number(lease_ms) };
         let words = [Word::Name(group), Word::Number(max), Word::Number(wait_ms), lease, Word::Meta(meta)];
         self.messages("RESERVE", topic, &words, wait_ms).await

@@ -45,6 +45,8 @@ pub(crate) struct Session<T> {
     wants_run_times: bool,
     /// Each connection asks for the texts of ids, and for what is known of jobs that are done or hang.
     wants_job_details: bool,
+    /// Each connection asks that its reservations create no queue that repeats work.
+    wants_guarded_queues: bool,
     /// The request WORKER, with which each connection begins. Empty: none.
     introduction: Vec<u8>,
     /// Each connection tells the broker that it belongs to this worker.
@@ -95,6 +97,7 @@ impl<T: Transport> Session<T> {
             wants_partitions: false,
             wants_run_times: false,
             wants_job_details: false,
+            wants_guarded_queues: false,
             introduction: Vec::new(),
             told_of_start: None,
             worker: None,
@@ -148,6 +151,9 @@ impl<T: Transport> Session<T> {
         if self.wants_job_details {
             connection.enable("job-details");
         }
+        if self.wants_guarded_queues {
+            connection.enable("guarded-queues");
+        }
         if let Some(worker) = self.worker {
             connection.enable(&format!("worker={worker}"));
         }
@@ -178,6 +184,13 @@ impl<T: Transport> Session<T> {
     pub(crate) fn ask_for_job_details(&mut self) {
         if !std::mem::replace(&mut self.wants_job_details, true) {
             self.enable("job-details");
+        }
+    }
+
+    /// The reservations of a worker's slot create no queue at all.
+    pub(crate) fn ask_for_guarded_queues(&mut self) {
+        if self.worker.is_none() && !std::mem::replace(&mut self.wants_guarded_queues, true) {
+            self.enable("guarded-queues");
         }
     }
 

@@ -478,7 +478,8 @@ fn a_publisher_repeats_after_a_lost_reply_only_with_retry() {
 #[test]
 fn every_request_to_a_work_queue_and_its_reply() {
     let (address, thread) = broker(vec![
-        expect("RESERVE @t q 2 50 1000 META\n"),
+        expect("ENABLE guarded-queues\nRESERVE @t q 2 50 1000 META\n"),
+        reply("ENABLED guarded-queues\n"),
         Trickle(b"GAP 0 7\nMSGX 7 1 time=5 key=k h.a=b deliveries=3\nx\nMSGX 8 1 time=5\ny\nEND 2\n".to_vec()),
         expect("RESERVE q 1 0 1\n"),
         reply("END 0\n"),
@@ -512,11 +513,11 @@ fn every_request_to_a_work_queue_and_its_reply() {
         expect("PENDING q 0 1\n"),
         reply("PENDING 3 deliveries=1 state=lost\n"),
         Hangup,
-        expect("STEAL q 7\n"),
-        reply("STOLEN 8\n"),
+        expect("ENABLE guarded-queues\nSTEAL q 7\n"),
+        reply("ENABLED guarded-queues\nSTOLEN 8\n"),
         Hangup,
-        expect("CONFIRM q 7\n"),
-        reply("CONFIRMED 2\n"),
+        expect("ENABLE guarded-queues\nCONFIRM q 7\n"),
+        reply("ENABLED guarded-queues\nCONFIRMED 2\n"),
     ]);
     let mut client = connect(&address);
     let batch = client.reserve(Some("t"), "q", 2, 50, 1000, true).unwrap();

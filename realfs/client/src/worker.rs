@@ -90,9 +90,9 @@ impl Worker {
         self
     }
 
-    /// Whether a queue that is missing at the start is created. With a misspelt name that runs every job of the topic
-    /// again, so beside other queues it is [reported](Notice::QueueCreated). With `false`, `run` fails with
-    /// [`Code::NoGroup`](crate::Code::NoGroup) instead. Default: `true`.
+    /// Whether a queue that is missing at the start is created. With `false`, `run` fails with
+    /// [`Code::NoGroup`](crate::Code::NoGroup) instead. It always does so if that queue was deleted, or would run jobs
+    /// that another queue has finished. Default: `true`.
     pub fn create_queue(mut self, is_allowed: bool) -> Worker {
         self.plan.creates_queue = is_allowed;
         self

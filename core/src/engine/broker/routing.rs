@@ -217,6 +217,7 @@ impl Broker {
             }
             _ => {}
         }
+        partitions.check_first_use(cx, op, name, request)?;
         match partitions.find(name)?.execute(cx, op, request, reserved) {
             Ok(Outcome::Done(Reply::NeedsFeatures(features))) => self.maintenance.enable_features(cx, features),
             result => result,

@@ -68,6 +68,13 @@ const PENDING_SETTINGS: &str = "pending_settings";
 const KAFKA_CONFIGS: &str = "kafka_configs";
 const KAFKA_CONFIGS_FEATURE: &str = "kafka-configs";
 
+/// The keys of [`DeletedQueues`], and the feature of a file that has them.
+const DELETED_QUEUES: &str = "deleted_queues";
+const DELETED_HAD_FINISHED: &str = "deleted_queues_had_finished_jobs";
+const DELETED_QUEUES_FEATURE: &str = "deleted-queues";
+/// The most names in that list. The file must stay small.
+const DELETED_QUEUES_MAX: usize = 25;
+
 /// The content of `topic.toml` or `queue.toml`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TopicToml {
@@ -96,6 +103,26 @@ pub struct TopicToml {
     /// For `orders.dead`: the names of its settings that the dead-letter logs of the partitions may not have yet.
     pub(crate) pending_settings: OrderedSet<String>,
     pub(crate) kafka_configs: KafkaConfigs,
+    pub(crate) deleted_queues: DeletedQueues,
+}
+
+/// What a topic remembers of its deleted work queues, so that no worker runs their jobs again.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct DeletedQueues {
+    /// The folders of some of them, with that of the latest.
+    pub(crate) names: OrderedSet<String>,
+    /// This also holds for those whose names are forgotten.
+    pub(crate) had_finished_jobs: bool,
+}
+
+impl DeletedQueues {
+    pub(crate) fn add(&mut self, name: &str, had_finished_jobs: bool) {
+        if self.names.len() >= DELETED_QUEUES_MAX && !self.names.contains(name) {
+            self.names.pop_first();
+        }
+        self.names.insert(name.into());
+        self.had_finished_jobs |= had_finished_jobs;
+    }
 }
 
 /// Which partition of which topic a log is.
@@ -184,6 +211,13 @@ impl TopicToml {
         if !self.pending_settings.is_empty() {
             text.push_str(&format!("{PENDING_SETTINGS} = {:?}\n", Vec::from_iter(&self.pending_settings)));
         }
+        if !self.deleted_queues.names.is_empty() {
+            text.push_str(&format!("{DELETED_QUEUES} = {:?}\n", Vec::from_iter(&self.deleted_queues.names)));
+            if self.deleted_queues.had_finished_jobs {
+                text.push_str(&format!("{DELETED_HAD_FINISHED} = true\n"));
+            }
+            features.push(DELETED_QUEUES_FEATURE.into());
+        }
         for (name, value) in self.kafka_configs.iter() {
             text.push_str(&format!("{KAFKA_CONFIGS}.{name:?} = {value:?}\n"));
         }
@@ -213,13 +247,17 @@ impl TopicToml {
         let known: Vec<&str> = ["log_id", "created_ms", PAUSED, BEGINS, NAME]
             .into_iter()
             .chain([TOPIC_ID, PARTITION, TOPIC_BEGINS, PENDING_SETTINGS, KAFKA_CONFIGS])
+            .chain([DELETED_QUEUES, DELETED_HAD_FINISHED])
             .chain(setting_keys.iter().map(String::as_str))
             .collect();
         let keys = if keys.has(FEATURES) && keys.integer("format")? == FORMAT_WITH_FEATURES {
             let of_settings: Vec<String> =
                 SETTINGS.iter().filter_map(feature_of).chain(QUEUE_SETTINGS.iter().filter_map(feature_of)).collect();
-            let features: Vec<&str> =
-                of_settings.iter().map(String::as_str).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE]).collect();
+            let features: Vec<&str> = of_settings
+                .iter()
+                .map(String::as_str)
+                .chain([PARTITIONS, KAFKA_CONFIGS_FEATURE, DELETED_QUEUES_FEATURE])
+                .collect();
             keys.with_features(file, &known, &features, &[])?
         } else {
             keys.of_first_format(file, &known)?
@@ -236,6 +274,10 @@ impl TopicToml {
             topic_begins: keys.offsets(TOPIC_BEGINS)?,
             pending_settings: keys.groups(PENDING_SETTINGS)?,
             kafka_configs: keys.kafka_configs()?,
+            deleted_queues: DeletedQueues {
+                names: keys.groups(DELETED_QUEUES)?,
+                had_finished_jobs: keys.has(DELETED_HAD_FINISHED),
+            },
             name,
             queue,
             log_id: keys.log_id("log_id")?,

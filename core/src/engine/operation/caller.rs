@@ -78,11 +78,18 @@ pub(crate) struct Usage {
     pub(crate) wants_job_details: bool,
     /// It has asked that its leases outlast a restart.
     pub(crate) token: Option<u64>,
-    /// Its RESERVE does not create a queue, so it can't undo a deletion.
+    /// Its RESERVE does not create a queue, and its OPEN only one that repeats no work (`partition/first_use.rs`).
     pub(crate) creates_no_queue: bool,
+    /// Its RESERVE creates only a queue that repeats no work.
+    pub(crate) guards_queues: bool,
 }
 
 impl Usage {
+    /// Whether its RESERVE creates a missing queue, but only if that repeats no work.
+    pub(crate) fn reserves_as_worker(&self) -> bool {
+        self.guards_queues && !self.creates_no_queue
+    }
+
     pub(crate) fn forget_group(&mut self, partition: PartitionId, name: &str) {
         self.groups.retain(|(of, group)| *of != partition || group != name);
     }

@@ -207,6 +207,11 @@ impl Partitions {
         if let Some(wait) = self.clear_topic_begins(cx, set, group) {
             return Ok(Some(wait));
         }
+        let had_finished_jobs = set.served(self).any(|partition| partition.has_finished_jobs(group));
+        let first = set.served(self).find(|partition| partition.queues.has(group)).map(Partition::id);
+        if let Some(first) = first.and_then(|id| self.get_mut(id)) {
+            first.store_note_of_deletion(cx, group, had_finished_jobs);
+        }
         for id in set.ids() {
             let partition = self.get_mut(id).expect("it is in the set");
             if partition.queues.has(group) {
@@ -307,6 +312,9 @@ impl Partitions {
             }
             check_settings(cx, &partition.topic, &settings)?;
             all_begins.push(partition.queues.toml_of(folder).map_or(begins.0, |toml| toml.begins));
+        }
+        if existing.is_none() && op.caller.usage().creates_no_queue {
+            self.check_queue_of_worker(cx, &Vec::from_iter(set.ids()), &queue.name, &lacking)?;
         }
         if let Some(wait) = self.pause_before_creation(cx, set, folder, &lacking)? {
             return Ok(wait);

@@ -11,6 +11,7 @@
 //! | `publish.rs`, `reading.rs`, `settings.rs` | operations without a group |
 //! | `groups.rs`, `cursor.rs`, `group_file.rs` | ordered groups |
 //! | `queues.rs`, `queue/`, `missing_queues.rs` | work queues |
+//! | `first_use.rs` | which queues a worker may create |
 //! | `log_set.rs`, `rotation.rs` | requests for all partitions of a topic |
 //! | `priorities.rs` | partitions as priorities |
 //! | `jobs.rs` | what scripts need of work queues |
@@ -27,6 +28,7 @@ mod calls;
 mod commits;
 mod committing;
 mod cursor;
+mod first_use;
 mod group_file;
 mod groups;
 mod jobs;
@@ -467,7 +469,7 @@ impl Partition {
             Alteration::Settings(_) | Alteration::PendingSettings(..) | Alteration::KafkaConfigs(_) => {
                 self.reconfigure(cx)
             }
-            Alteration::CopyOfSettings => return,
+            Alteration::CopyOfSettings | Alteration::DeletedQueue { .. } => return,
             Alteration::Pause { pauses: true, .. } => {}
             Alteration::Pause { group, pauses: false } => {
                 self.wake_consumers(cx);
@@ -600,7 +602,7 @@ impl Partition {
 
     /// Begins to remove the files of a deleted work queue. Returns false if none is ready for that.
     pub(crate) fn remove_next_queue(&mut self, cx: &mut Context) -> bool {
-        self.queues.remove_next(cx, &self.topic)
+        !self.alterations.has_note_of_deletion() && self.queues.remove_next(cx, &self.topic)
     }
 }
 

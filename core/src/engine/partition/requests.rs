@@ -355,6 +355,7 @@ impl Partition {
         if !self.queues.has(name) {
             return self.groups.delete(cx, &self.topic, op, name);
         }
+        self.store_note_of_deletion(cx, name, self.has_finished_jobs(name));
         self.queues.delete(cx, &mut self.topic, name, Some(op.id));
         Ok(Outcome::Pending)
     }

@@ -54,6 +54,12 @@ impl Partitions {
         let is_incomplete = !is_new
             && !set.served(self).all(has_queue)
             && (set.is_of_dead_letters || set.topic_begins(self, group).is_some());
+        if matches!(request, Request::Queue { command: QueueCommand::Reserve { makes: true, .. }, .. })
+            && op.caller.usage().reserves_as_worker()
+            && !set.served(self).any(|it| it.has_group(group) || it.queues.is_being_created(group))
+        {
+            self.check_first_use_of_set(cx, set, name)?;
+        }
         // Whether the logs that lack the group are left out.
         let keeps_scope = match request {
             Request::Group { command: GroupCommand::Fetch { .. }, .. } => {

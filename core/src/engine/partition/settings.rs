@@ -39,6 +39,11 @@ pub(super) enum Alteration {
         group: String,
         pauses: bool,
     },
+    /// A work queue is being deleted (`first_use.rs`).
+    DeletedQueue {
+        name: String,
+        had_finished_jobs: bool,
+    },
 }
 
 /// The changes that are not stored yet.
@@ -99,6 +104,12 @@ impl Partition {
         Ok(())
     }
 
+    /// Call this in the step in which the queue loses its name.
+    pub(super) fn store_note_of_deletion(&mut self, cx: &mut Context, name: &str, had_finished_jobs: bool) {
+        self.alterations.queue.push_back((Alteration::DeletedQueue { name: name.into(), had_finished_jobs }, None));
+        self.alterations.store_next(cx, &self.topic);
+    }
+
     /// [`Notice::SettingsCopied`] follows.
     pub(crate) fn store_copy_of_settings(&mut self, cx: &mut Context) {
         self.alterations.queue.push_back((Alteration::CopyOfSettings, None));
@@ -121,6 +132,11 @@ impl Alterations {
 
     pub(super) fn are_settled(&self) -> bool {
         self.queue.is_empty()
+    }
+
+    /// Whether the note of a deleted work queue is not stored yet.
+    pub(super) fn has_note_of_deletion(&self) -> bool {
+        self.queue.iter().any(|(alteration, _)| matches!(alteration, Alteration::DeletedQueue { .. }))
     }
 
     /// Blocks, so that the change is in force for the next request of this client.
@@ -174,7 +190,10 @@ impl Alterations {
             }
         }
         match (operation, result, &alteration) {
-            (None, _, Alteration::Pause { .. }) => {}
+            (None, _, Alteration::Pause { .. }) | (_, Ok(()), Alteration::DeletedQueue { .. }) => {}
+            (_, Err(_), Alteration::DeletedQueue { name, had_finished_jobs }) => {
+                topic.toml.deleted_queues.add(name, *had_finished_jobs)
+            }
             (_, _, Alteration::CopyOfSettings) => {
                 cx.notify(Notice::SettingsCopied { partition: topic.id(), is_stored })
             }
@@ -223,6 +242,7 @@ impl Alteration {
                 let after = change.apply(&topic.config(), &defaults).map_err(RequestError::invalid_config)?;
                 (toml.settings, toml.kafka_configs) = (after.settings, after.kafka);
             }
+            Alteration::DeletedQueue { name, had_finished_jobs } => toml.deleted_queues.add(name, *had_finished_jobs),
             Alteration::CopyOfSettings => toml = topic.current_toml(),
             Alteration::Pause { group, pauses: true } => drop(toml.paused.insert(group.clone())),
             Alteration::Pause { group, pauses: false } => drop(toml.paused.remove(group)),

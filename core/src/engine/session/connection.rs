@@ -423,6 +423,7 @@ impl Session {
         self.caller.usage().worker = features.worker;
         self.caller.usage().wants_run_times = features.run_times;
         self.caller.usage().wants_job_details = features.job_details;
+        self.caller.usage().guards_queues = features.guarded_queues;
         let number = self.replies.open(None);
         self.replies.answer_with(number, reply);
     }

@@ -13,6 +13,7 @@ pub(super) const CAUSES: &str = "causes";
 pub(super) const PARTITIONS: &str = "partitions";
 pub(super) const RUN_TIMES: &str = "run-times";
 pub(super) const JOB_DETAILS: &str = "job-details";
+pub(super) const GUARDED_QUEUES: &str = "guarded-queues";
 /// It is followed by `=` and a number.
 pub(super) const WORKER: &str = "worker";
 
@@ -30,6 +31,8 @@ pub struct Features {
     pub(crate) run_times: bool,
     /// Messages have the text of their id, and lists tell of jobs that are done, keep failing or hang.
     pub(crate) job_details: bool,
+    /// `RESERVE` creates no queue that was deleted, or that would run finished jobs again.
+    pub(crate) guarded_queues: bool,
     /// The number that all connections of one worker share.
     pub(crate) worker: Option<u64>,
 }
@@ -59,6 +62,7 @@ impl Features {
         self.partitions |= enabled.contains(&PARTITIONS);
         self.run_times |= enabled.contains(&RUN_TIMES);
         self.job_details |= enabled.contains(&JOB_DETAILS);
+        self.guarded_queues |= enabled.contains(&GUARDED_QUEUES);
         Ok(enabled)
     }
 }

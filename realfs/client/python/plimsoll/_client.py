@@ -246,7 +246,11 @@ class Client(BaseClient[ThreadDriver]):
     def reserve(
         self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = "default"
     ) -> list[Message | Gap]:
-        """Reserves messages of a work queue. Nobody else gets them before the lease ends. `"default"` is the queue's lease."""
+        """Reserves messages of a work queue. Nobody else gets them before the lease ends.
+
+        `"default"` is the queue's lease.
+        A missing queue is created, unless it was deleted or would run jobs that another queue has finished.
+        """
         return self._driver.run(self._engine.poll(lambda ms: requests.reserve(topic, queue, max, ms, lease_ms), wait_ms))
 
     def claim(

@@ -323,7 +323,9 @@ def is_healthy() -> Request[bool]:
 
 
 def enable_features(partitions: bool, worker: int | None) -> Request[None]:
-    wanted = ["duplicates", "transactions", "causes", "job-details", *(["partitions"] if partitions else [])]
+    wanted = ["duplicates", "transactions", "causes", "job-details", "guarded-queues"]
+    if partitions:
+        wanted.append("partitions")
     if worker is not None:
         wanted.append(f"worker={worker}")
     enable = ask("ENABLE", None, wanted, "ENABLED", lambda text: text.split(" "))

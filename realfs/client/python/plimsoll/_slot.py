@@ -234,7 +234,13 @@ class Slot:
 
     async def _open_queue(self) -> None:
         shared = self._shared
-        opened = await self._client._ask(create_queue(shared.topic, shared.queue, "start", {}))
+        try:
+            opened = await self._client._ask(create_queue(shared.topic, shared.queue, "start", {}))
+        except Refused as refused:
+            # The queue would repeat work. The worker then ends, as one that may not create it.
+            if refused.code == "NO_GROUP":
+                shared.creates_queue = False
+            raise
         shared.has_opened, shared.seen_at = True, self._client.current_address
         was_partial, shared.is_partial = shared.is_partial, None in opened.offsets
         if shared.is_partial and not was_partial:

@@ -96,9 +96,9 @@ class Worker(BaseWorker[object]):
     the job fails with that reason. While the disk or a topic is full, the worker keeps the lease and tries again. If
     the transaction is a duplicate, it only confirms the job.
 
-    A missing queue is created, at the start of the log. With a misspelt name that runs every job again, so beside other queues a warning is
-    logged. With `create_queue=False`, `run` raises `Refused` instead. If the queue is deleted later, the worker waits
-    until somebody creates it again.
+    A missing queue is created, at the start of the log. `run` raises `Refused` instead if that queue was deleted, if it
+    would run jobs that another queue has finished, and with `create_queue=False`. If the queue is deleted later,
+    the worker waits until somebody creates it again.
 
     The worker opens a connection for each thread, with the address and the options of `client`, and reconnects for as long as it runs.
     These connections count towards the broker's `--max-per-address`. Leases outlast a restart of the broker. With

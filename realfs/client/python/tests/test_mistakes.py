@@ -86,6 +86,21 @@ class Threads(WorkerCase):
         results = self.run_all([lambda: Transaction().publish("returned", topic="out"), commits_by_itself, lambda: 7])
         self.assertEqual((results, self.client.failed("q")), ([b"returned", b"own"], []))
 
+    def test_no_new_queue_runs_finished_jobs_again(self):
+        def refuses(reason):
+            with self.assertRaisesRegex(Refused, reason):
+                self.work(self.hold, concurrency=2).result(PATIENCE)
+            with self.assertRaisesRegex(Refused, reason):
+                self.client.reserve("q")
+
+        self.client.publish("job")
+        self.client.confirm("other", self.client.reserve("other")[0].offset)
+        refuses("that other has finished")
+        self.assertTrue(self.client.create_queue("q"))
+        self.client.delete("default", "q")
+        refuses("it was deleted")
+        self.assertEqual(self.started, [])
+
     def test_work_that_was_not_done_fails_the_job(self):
         results = self.run_all([lambda: [Transaction().publish("x", topic="out")], lambda: (n for n in range(3))])
         self.assertEqual((results, len(self.client.failed("q"))), ([], 2))

@@ -85,8 +85,12 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
             NoJob::Idle | NoJob::Gap => self.failures = Failures::default(),
             NoJob::Error(error) if error.is(Code::NoGroup) && self.plan.creates_queue => {
                 match self.plan.presence.explain(client) {
-                    // After an error the next round tries again.
-                    Absence::Lost => drop(create_queue(client, self.plan)),
+                    Absence::Lost => {
+                        // The next round tries again.
+                        if let Err(error) = create_queue(client, self.plan) {
+                            self.failures.add(self.plan, error);
+                        }
+                    }
                     Absence::Deleted { is_news: true } => {
                         (self.plan.report)(&Notice::QueueDeleted { queue: self.plan.queue.clone() });
                     }

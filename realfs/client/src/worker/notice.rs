@@ -59,7 +59,7 @@ pub enum Notice {
     },
     /// A request has failed, for example while the broker restarts, and is sent again. Its further failures are not reported.
     Retrying(Error),
-    /// The worker has created its queue, in a topic that has others. If the name is misspelt, their jobs run again.
+    /// The worker has created its queue, in a topic that has others. If the name is misspelt, their jobs run twice.
     QueueCreated {
         /// The name of the new queue.
         queue: String,

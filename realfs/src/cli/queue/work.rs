@@ -18,7 +18,8 @@ use super::executor::{self, Executor};
 use super::terms::{Settings, Terms};
 use super::web_app::{Judgement, Turn};
 use plimsoll_client::worker_policy::{
-    Absence, DamageWatch, GiveBack, GiveBackKind, NoJob, Policy, Presence, Reservation, Settled, is_temporary,
+    Absence, DamageWatch, GiveBack, GiveBackKind, NoJob, Policy, Presence, Reservation, Settled, WorkerTerms,
+    is_temporary,
 };
 use plimsoll_client::{Client, Code, Error, Message, Notice, Options, SeekTo, Stopper, Transaction, Worker};
 use plimsoll_core::engine::format::layout;
@@ -81,7 +82,7 @@ pub(super) struct Args {
     /// If the work queue doesn't exist, begin here: an offset, start, end, or a time as `seek` takes it
     #[arg(long, value_name = "FROM", value_parser = seek_to)]
     from: Option<SeekTo>,
-    /// Fail if the work queue doesn't exist. Otherwise a misspelt name is a new queue, which runs every message again
+    /// Fail if the work queue doesn't exist. Otherwise it is created, unless it was deleted or would repeat jobs
     #[arg(long, conflicts_with = "from")]
     no_create: bool,
     #[command(flatten)]
@@ -217,6 +218,8 @@ pub(super) fn run(args: Args) -> i32 {
             let mut client = connect(address, options, &shared)?;
             let mut policy = CommandPolicy::new(&args, &shared);
             if args.from.is_some() {
+                // The client is no slot yet, and the broker must know that a worker asks for this queue.
+                client.introduce_worker(&WorkerTerms { creates_no_queue: true, ..WorkerTerms::default() });
                 policy.open_queue(&mut client)?;
             }
             Ok((client, policy))
@@ -489,7 +492,12 @@ impl<'a> CommandPolicy<'a> {
                 hints::tell_of_queues_elsewhere(client, "queue work", &at.topic, Some(group));
                 return Err(first_use::no_queue(client, &at.topic, group));
             }
-            if client.create_queue(self.topic(), group, from.unwrap_or(SeekTo::Start), &[])? {
+            let is_new = match client.create_queue(self.topic(), group, from.unwrap_or(SeekTo::Start), &[]) {
+                // The queue would repeat work, and the broker says what to do.
+                Err(error) if error.is(Code::NoGroup) => return Err(Failure::Refused(error.to_string())),
+                is_new => is_new?,
+            };
+            if is_new {
                 hints::tell_of_queues_elsewhere(client, "queue work", &at.topic, Some(group));
                 first_use::tell_of_queue(client, &at.topic, group)?;
             }

@@ -180,7 +180,7 @@ struct Reserve {
     #[serde(default, rename = "keep_leases")]
     #[schema(deprecated)]
     _keep_leases: bool,
-    /// Refuse a missing queue. Otherwise it is created, also after a deletion, and delivers every message again
+    /// Refuse a missing queue. Otherwise it is created, unless it was deleted or would run finished jobs again
     #[serde(default)]
     no_create: bool,
 }

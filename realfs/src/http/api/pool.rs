@@ -4,6 +4,7 @@ use crate::http::access::Access;
 use crate::http::answer::Refusal;
 use crate::http::caller::Caller;
 use plimsoll_client::AsyncClient;
+use plimsoll_client::worker_policy::WorkerTerms;
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -50,7 +51,7 @@ impl Pool {
         has_partitions: bool,
     ) -> Result<PooledConnection, Refusal> {
         let kept = self.take(caller, has_partitions);
-        let kept = match kept {
+        let mut kept = match kept {
             Some(kept) => kept,
             None => {
                 let client = access.connect_async(caller).await?;
@@ -58,6 +59,8 @@ impl Pool {
                 IdleConnection { caller: caller.clone(), client, has_partitions, made: Instant::now() }
             }
         };
+        // The terms of an earlier reservation must not hold for this request.
+        kept.client.introduce_worker(&WorkerTerms::default());
         Ok(PooledConnection { kept: Some(kept), pool: self.clone() })
     }
 

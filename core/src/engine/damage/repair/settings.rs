@@ -32,8 +32,8 @@ pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicToml) -> TopicToml
     if is_brokers_own(log) {
         return anew;
     }
-    let TopicToml { settings, paused, name, queue, kafka_configs, .. } = readable_lines(file);
-    let mut toml = TopicToml { settings, paused, name, queue, kafka_configs, ..anew };
+    let TopicToml { settings, paused, name, queue, kafka_configs, deleted_queues, .. } = readable_lines(file);
+    let mut toml = TopicToml { settings, paused, name, queue, kafka_configs, deleted_queues, ..anew };
     if log.queue.is_some() {
         toml.queue.set(QueueSetting::MaxDeliveries, Some(0));
         toml.queue.set(QueueSetting::ExpireMs, None);

@@ -203,6 +203,14 @@ impl Queue {
         self.share.next()
     }
 
+    /// Whether it has confirmed, cancelled or given up a job from this offset on. It counts what is left of the offsets
+    /// that it has passed, so it can say yes for an earlier job, or for an offset without a job.
+    pub(super) fn may_have_finished(&self, topic: &PartitionState, from: Offset) -> bool {
+        let (first, floor) = (Offset(self.toml.begins).max(topic.log.start()), self.share.floor());
+        let unfinished = self.share.pending() + self.share.backlog.index().len();
+        first.max(from) < floor || (first.max(from) < self.next() && self.next().above(floor) > unfinished)
+    }
+
     /// Adds all messages that are not confirmed, up to the offset that it returns.
     pub(super) fn unconfirmed(&self, live: &mut Vec<u64>) -> Offset {
         let mut backlog = self.share.backlog.index().from(0).map(|entry| entry.offset);

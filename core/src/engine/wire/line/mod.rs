@@ -47,7 +47,7 @@ pub use words::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX};
 use crate::engine::api::{Attributes, Body, Content, Input, Level, Publish, Reply, Request, Transaction};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::wire::features::{
-    CAUSES, DUPLICATES, ENABLE, Features, JOB_DETAILS, PARTITIONS, RUN_TIMES, TRANSACTIONS, WORKER,
+    CAUSES, DUPLICATES, ENABLE, Features, GUARDED_QUEUES, JOB_DETAILS, PARTITIONS, RUN_TIMES, TRANSACTIONS, WORKER,
 };
 use crate::engine::wire::{Codec, Form, Limits, Next};
 use alloc::boxed::Box;
@@ -317,7 +317,8 @@ impl LineCodec {
             return Some(Next::Refused(no_quiet()));
         }
         if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
-            let offered = [DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS, RUN_TIMES, JOB_DETAILS, WORKER];
+            let offered =
+                [DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS, RUN_TIMES, JOB_DETAILS, GUARDED_QUEUES, WORKER];
             let enabled = self.features.enable(&offered, rest.split(|byte| *byte == b' '));
             return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
         }
