@@ -165,7 +165,8 @@ fn a_number_that_can_mean_two_failed_jobs_discards_none() {
     let list = "plimsoll queue failed @t | awk '{ print $1, $NF }'";
     shell.ends("plimsoll queue discard q @t 0:6 2", 1, "letter 2 is job 0:3, but job 0:2 has failed too");
     assert_eq!(shell.ok(list), "letter job\n0 0:1\n1 0:2\n2 0:3\n3 0:4\n4 0:5\n5 0:6\n");
-    shell.ends("plimsoll queue retry q @t 5", 0, "warning: letter 5 is job 0:6");
+    shell.ends("plimsoll queue retry q @t 5", 1, "nothing was retried: letter 5 is job 0:6");
+    shell.ok("plimsoll queue retry q @t 5 --letters");
     shell.ok("plimsoll queue discard q @t 4 --letters");
     assert_eq!(shell.ok("plimsoll queue discard q @t 0 1 2>&1"), "2 dead letters discarded\n");
     shell.ok("plimsoll queue discard q @t 0:3");

@@ -1,6 +1,6 @@
 //! `plimsoll queue failed`, `retry` and `discard`: the dead letters that nobody has dealt with.
 
-use super::super::failure::{Failure, complain, say};
+use super::super::failure::{Failure, say};
 use super::super::hints;
 use super::super::job_error::brief;
 use super::super::partitions::Log;
@@ -207,10 +207,7 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         && let Some(ambiguity) = find_ambiguity(&mut client, &args.at.topic, &which, &letters)?
     {
         let advice = "name the job as PARTITION:OFFSET, or add --letters";
-        if !retries {
-            return Err(Failure::Refused(format!("nothing was discarded: {ambiguity}; {advice}")));
-        }
-        complain(verb, format_args!("warning: {ambiguity}; a bare number means the letter; {advice}"));
+        return Err(Failure::Refused(format!("nothing was {done}: {ambiguity}; {advice}")));
     }
     let mut count = match (jobs.is_empty(), retries) {
         (true, _) => 0,
