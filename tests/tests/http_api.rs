@@ -392,7 +392,7 @@ fn replicated_answered_durable_is_a_warning_or_an_error() {
         check(PUBLISH, json!({"value": "a"}));
         done(&address, "POST /v1/topics/default/groups/g/fetch", &json!({}));
         check("POST /v1/topics/default/groups/g/ack", json!({"offset": offset}));
-        done(&address, "POST /v1/topics/default/queues/q/reserve", &json!({"consumer": "http"}));
+        done(&address, "POST /v1/topics/default/queues/q/reserve", &json!({}));
         check("POST /v1/topics/default/queues/q/confirm", json!({"offsets": [offset]}));
     }
     assert_eq!(done(&address, PUBLISH, &json!({"value": "a", "strict": true}))["warning"], Value::Null);
@@ -433,8 +433,7 @@ fn p15_messages_for_later_are_listed_and_can_be_cancelled() {
     done(&address, PUBLISH, &json!({"id": "7:1", "messages": [{"value": "b", "delay_ms": delay_ms}, {"value": "c"}]}));
     let parts = [json!({"publish": {"topic": "default", "value": "d", "at_ms": at_ms}})];
     done(&address, "POST /v1/transactions", &json!({"parts": parts}));
-    let reserve =
-        || offsets(&of_queue(&address, "POST", "/reserve", json!({"consumer": "http", "max": 9, "wait_ms": 30_000})));
+    let reserve = || offsets(&of_queue(&address, "POST", "/reserve", json!({"max": 9, "wait_ms": 30_000})));
     assert_eq!(reserve(), [2]);
     done(&address, PUBLISH, &json!({"value": "e", "delay_ms": 50}));
     assert_eq!(reserve(), [4]);
@@ -480,7 +479,7 @@ fn p16_an_idempotency_key_is_an_id() {
     // The id of the body is used instead, and it is not the text 7:1.
     assert!(!is_duplicate(PUBLISH, "order 17", &json!({"value": "e", "id": "7:1"})));
     assert_eq!(broker.read_all(None), [b"a", b"b", b"c", b"d", b"e"]);
-    of_queue(&address, "POST", "/reserve", json!({"consumer": "http"}));
+    of_queue(&address, "POST", "/reserve", json!({}));
     let confirm = json!({"parts": [{"confirm": {"topic": "default", "queue": "q", "offsets": [0]}}]});
     assert!(!is_duplicate(transaction, "without a publish", &confirm));
 }
@@ -495,7 +494,7 @@ fn a_queue_has_a_start_and_settings() {
     let (status, answer) = ask(&address, "PUT /v1/topics/default/queues/q", &json!({"settings": {"order": "none"}}));
     assert_eq!(status, 409, "{answer}");
     assert_eq!(of_queue(&address, "GET", "", Value::Null)["settings"]["order"], "key");
-    assert_eq!(offsets(&of_queue(&address, "POST", "/reserve", json!({"consumer": "http", "wait_ms": 30_000}))), [1]);
+    assert_eq!(offsets(&of_queue(&address, "POST", "/reserve", json!({"wait_ms": 30_000}))), [1]);
     assert!(of_queue(&address, "GET", "/pending", Value::Null)["pending"][0]["left_ms"].as_u64() > Some(60_000));
     let lease = || of_queue(&address, "POST", "/extend", json!({"offset": 1}))["lease_ms"].take();
     assert_eq!(lease(), 7_200_000);
@@ -516,7 +515,7 @@ fn p15_failed_messages_are_retried_or_discarded_for_one_queue() {
     let failed = |query: &str| offsets(&of_queue(&address, "GET", &format!("/failed{query}"), Value::Null));
     for (offset, key, reason) in [(0, "007", "timed out"), (1, "7", "status 550"), (2, "8", "full"), (3, "9", "full")] {
         done(&address, PUBLISH, &json!({"value": "mail", "key": key}));
-        of_queue(&address, "POST", "/reserve", json!({"consumer": "http", "wait_ms": 30_000}));
+        of_queue(&address, "POST", "/reserve", json!({"wait_ms": 30_000}));
         of_queue(&address, "POST", "/abort", json!({"offset": offset, "reason": reason}));
         let begun = Instant::now();
         while !failed("").contains(&offset) {
@@ -538,12 +537,6 @@ fn p15_failed_messages_are_retried_or_discarded_for_one_queue() {
     let (status, answer) = named("discard", &[3, 99]);
     assert!(status == 409 && answer["detail"].as_str().unwrap().starts_with("discarded 1 of the 2 named"), "{answer}");
     assert_eq!(of_queue(&address, "POST", "/discard", json!({"all": true})), json!({"discarded": 0}));
-    assert_eq!(
-        of_queue(&address, "POST", "/reserve", json!({"consumer": "http", "wait_ms": 30_000}))["messages"][0]["key"],
-        "007"
-    );
-    assert_eq!(
-        offsets(&done(&address, &format!("POST {other}/reserve"), &json!({"consumer": "http", "max": 9}))),
-        [0, 1, 2, 3]
-    );
+    assert_eq!(of_queue(&address, "POST", "/reserve", json!({"wait_ms": 30_000}))["messages"][0]["key"], "007");
+    assert_eq!(offsets(&done(&address, &format!("POST {other}/reserve"), &json!({"max": 9}))), [0, 1, 2, 3]);
 }

@@ -52,8 +52,7 @@ impl Shop {
     }
 
     fn reserve(&self) -> Value {
-        let body = json!({"consumer": "http", "partitions": true, "wait_ms": 30_000});
-        self.done("POST", "/queues/q/reserve", body)["messages"][0].clone()
+        self.done("POST", "/queues/q/reserve", json!({"partitions": true, "wait_ms": 30_000}))["messages"][0].clone()
     }
 
     /// The id and the data of each event.
@@ -81,7 +80,7 @@ fn a_caller_who_knows_only_offsets_is_refused_and_told_the_cure() {
     shop.done("PUT", "/queues/q", json!({}));
     for (method, path, body, cure) in [
         ("POST", "/groups/g/fetch", json!({}), r#""partitions": true"#),
-        ("POST", "/queues/q/reserve", json!({"consumer": "http"}), r#""partitions": true"#),
+        ("POST", "/queues/q/reserve", json!({}), r#""partitions": true"#),
         ("GET", "", Value::Null, "?partitions=true"),
         ("GET", "/groups", Value::Null, "?partitions=true"),
         ("GET", "/events", Value::Null, "?partitions=true"),
@@ -104,10 +103,7 @@ fn a_caller_who_knows_only_offsets_is_refused_and_told_the_cure() {
         assert_eq!((status, &answer["code"]), (400, &json!("BAD_NAME")), "{path}: {answer}");
         assert!(answer["detail"].as_str().unwrap().contains(cure), "{path}: {answer}");
     }
-    assert_eq!(
-        positions(&shop.done("POST", "%232/queues/q/reserve", json!({"consumer": "http"}))["messages"]),
-        ["2:0"]
-    );
+    assert_eq!(positions(&shop.done("POST", "%232/queues/q/reserve", json!({}))["messages"]), ["2:0"]);
     assert_eq!(positions(&shop.get("%232/messages?offset=0")["messages"]), ["2:0"]);
     shop.done("POST", "%232/queues/q/confirm", json!({"offsets": [0]}));
 }

@@ -39,12 +39,7 @@ fn a_request_that_does_not_ask_for_partitions_gets_the_released_fields() {
             ("POST", "/groups/g/ack", json!({"offset": 0}), "committed level"),
             ("POST", "/groups/g/seek", json!({"to": "start"}), "committed"),
             ("POST", "/messages", json!({"value": "x", "delay_ms": 3_600_000}), "offset level duplicate"),
-            (
-                "POST",
-                "/queues/q/reserve",
-                json!({"consumer": "http", "max": 2}),
-                "messages offset time_ms value deliveries",
-            ),
+            ("POST", "/queues/q/reserve", json!({"max": 2}), "messages offset time_ms value deliveries"),
             ("GET", "/queues/q/pending", Value::Null, "pending offset deliveries state consumer left_ms error"),
             ("GET", "/queues/q/scheduled", Value::Null, "scheduled offset at_ms"),
             ("GET", "/groups", Value::Null, groups),

@@ -311,15 +311,11 @@ fn a_reservation_over_http_has_the_lease_of_its_queue() {
 }
 
 #[test]
-fn p15_a_worker_over_http_has_a_name_and_keeps_its_job_through_a_restart() {
+fn p15_a_worker_over_http_keeps_its_job_through_a_restart() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);
     says(broker.address(), "queue create q --concurrency 1 --lease 1h");
     says(broker.address(), "pub x y");
-    let (status, answer) = post_to(&page, "q", "reserve", &json!({}));
-    assert!(status == 400 && answer.contains("a name that no other worker has"), "{answer}");
-    let document: Value = get(&page, "/v1/openapi.json").parse().unwrap();
-    assert_eq!(document["components"]["schemas"]["Reserve"]["required"], json!(["consumer"]));
     assert!(post_to(&page, "q", "reserve", &json!({"consumer": "anna"})).1.contains(r#""value":"x""#));
     drop(broker);
 
@@ -357,6 +353,23 @@ fn p15_no_worker_runs_finished_jobs_again_in_a_queue_of_its_own_making() {
         200
     );
     assert!(post_to(&page, "send", "reserve", &json!({"consumer": "anna"})).1.contains(r#""value":"x""#));
+}
+
+#[test]
+fn p15_a_late_worker_without_a_name_does_not_end_the_lease_of_the_next_one() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    says(broker.address(), "pub x");
+    let post = |verb: &str, body: Value| post_to(&page, "q", verb, &body);
+    for lease_ms in [1, 3_600_000] {
+        assert!(post("reserve", json!({"lease_ms": lease_ms, "wait_ms": 30_000})).1.contains(r#""value":"x""#));
+    }
+    for verb in ["abort", "reject"] {
+        let (status, answer) = post(verb, json!({"offset": 0}));
+        assert!(status == 409 && answer.contains("give each worker its own name"), "{verb}: {answer}");
+    }
+    assert_eq!(post("reserve", json!({})).1.trim(), r#"{"messages":[]}"#);
+    assert_eq!(post("confirm", json!({"offsets": [0]})).0, 200);
 }
 
 fn post_to(page: &str, queue: &str, verb: &str, body: &Value) -> (u16, String) {

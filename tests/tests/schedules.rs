@@ -125,10 +125,7 @@ fn the_api_sets_runs_and_deletes_a_schedule_and_publishes_with_a_priority() {
     assert_eq!(call("POST", "messages", json!({"value": "urgent", "priority": 2})).0, 200);
     assert_eq!(call("POST", "messages", json!({"value": "urgent", "priority": 3})).0, 400);
     for value in ["urgent", "<b>"] {
-        assert_eq!(
-            call("POST", "queues/q/reserve?partitions=true", json!({"consumer": "http"})).1["messages"][0]["value"],
-            value
-        );
+        assert_eq!(call("POST", "queues/q/reserve?partitions=true", json!({})).1["messages"][0]["value"], value);
     }
     let metrics = get(&page, "/metrics");
     for line in

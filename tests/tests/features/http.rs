@@ -57,7 +57,7 @@ impl Http {
         let mut job = None;
         // An answer can have only a gap.
         eventually("a job is delivered", || {
-            let body = json!({"consumer": "http", "partitions": true, "wait_ms": 1000});
+            let body = json!({"partitions": true, "wait_ms": 1000});
             job = messages(&self.post(&format!("{topic}/queues/{queue}/reserve"), body)).pop();
             job.is_some()
         });

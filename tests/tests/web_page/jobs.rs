@@ -44,10 +44,7 @@ fn the_api_finds_promotes_and_rejects_a_job() {
         assert_eq!(request(&page, &format!("GET /v1/topics/orders/job?{query}"), &[], "").0, 404, "{query}");
     }
     assert_eq!([post("promote", r#"{"position": "0:2"}"#), post("promote", r#"{"offset": 2}"#)], [200, 409]);
-    assert_eq!(
-        [post("reserve", r#"{"consumer": "http"}"#), post("reject", r#"{"offset": 2, "reason": "no"}"#)],
-        [200, 200]
-    );
+    assert_eq!([post("reserve", "{}"), post("reject", r#"{"offset": 2, "reason": "no"}"#)], [200, 200]);
     assert_eq!(state("id=order-159"), "failed");
 }
 

@@ -162,6 +162,12 @@ impl Caller {
         self.0.name.borrow().clone().map_or(Consumer::Connection(self.connection()), Consumer::Named)
     }
 
+    /// Whether it has the name that all of HTTP's workers get which give none.
+    pub(crate) fn has_shared_name(&self) -> bool {
+        const SHARED_NAME: &str = "http";
+        self.0.name.borrow().as_ref().is_some_and(|name| *name == self.full_name(SHARED_NAME))
+    }
+
     /// What lists of jobs call it.
     pub(crate) fn shown_name(&self) -> Rc<str> {
         self.0.shown_name.borrow().clone()

@@ -161,10 +161,8 @@ pub(super) async fn seek(call: Call) -> Result<Json<Committed>, Refusal> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Reserve {
-    /// Workers with the same name could settle each other's messages, so this request has no default
-    #[serde(default, deserialize_with = "present")]
-    #[schema(value_type = Consumer, required = true)]
-    consumer: Option<Consumer>,
+    #[serde(default)]
+    consumer: Consumer,
     #[serde(default = "one")]
     #[schema(default = one)]
     max: Max,
@@ -193,8 +191,6 @@ fn one() -> Max {
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", params(ScopeQuery), request_body = Reserve)]
 pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
     let Reserve { consumer, max, wait_ms, partitions, lease_ms, no_create, .. } = call.body()?;
-    let advice = "send a name that no other worker has, here and in each request about its messages";
-    let consumer = consumer.ok_or_else(|| Refusal::invalid("consumer", advice))?;
     let scope = partitions.scope(&call)?;
     let mut client = call.consumer_in(scope, &consumer).await?;
     client.introduce_worker(&WorkerTerms { creates_no_queue: no_create, ..WorkerTerms::default() });

@@ -1080,6 +1080,11 @@ impl LeaseTable {
         self.pending.get(&offset).map_or(0, |pending| pending.deliveries)
     }
 
+    /// Whether the previous lease of the message has run out, so that its worker may still be running it.
+    pub(super) fn follows_expired_lease(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| pending.reason == Reason::Expired)
+    }
+
     /// Why the last deliveries of pending messages have failed.
     pub(super) fn errors(&self) -> &Errors {
         &self.errors

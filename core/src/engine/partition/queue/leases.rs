@@ -195,7 +195,7 @@ impl Queue {
         offset: Offset,
         (delay_ms, error): (Option<u64>, Option<&str>),
     ) -> HandlerResult {
-        self.check_reserved(op, &[offset], "nothing was given back")?;
+        self.check_may_end_lease(op, offset, "nothing was given back")?;
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(wait);
         }
@@ -231,7 +231,7 @@ impl Queue {
         offset: Offset,
         delay_ms: u64,
     ) -> HandlerResult {
-        self.check_reserved(op, &[offset], "nothing was given back")?;
+        self.check_may_end_lease(op, offset, "nothing was given back")?;
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(wait);
         }
@@ -259,7 +259,7 @@ impl Queue {
             let message = format!("topic {} has dead letters already; CONFIRM the job to give it up", topic.name);
             return Err(RequestError::new(Code::BadRequest, message));
         }
-        self.check_reserved(op, &[offset], "nothing was rejected")?;
+        self.check_may_end_lease(op, offset, "nothing was rejected")?;
         self.journal.flush(cx, &self.share);
         // Otherwise the letter would have the error of an earlier delivery.
         let error = error.unwrap_or("rejected by its worker");
@@ -371,6 +371,20 @@ impl Queue {
         self.share.forget_ended_lease(offset);
         self.journal.push(journal::encode_abort(offset.0, cx.io.now().wall_ms.saturating_add_unsigned(delay_ms)), None);
         self.journal.flush(cx, &self.share);
+    }
+
+    /// Workers with the same name can't be told apart. So after a lease has run out, its late worker could give back
+    /// the job that another one runs by now (P15). A confirmation does no harm: one of them has done the job.
+    fn check_may_end_lease(&mut self, op: &Operation, offset: Offset, consequence: &str) -> Result<(), RequestError> {
+        self.check_reserved(op, &[offset], consequence)?;
+        if !self.share.follows_expired_lease(offset) || !op.caller.has_shared_name() {
+            return Ok(());
+        }
+        let message = format!(
+            "an earlier lease of job {offset} has run out, so another worker without a name may have it now; \
+             {consequence}, and it comes again when its lease ends; give each worker its own name in consumer"
+        );
+        Err(RequestError::new(Code::NotReserved, message))
     }
 
     /// Fails unless the caller has a lease for each of these messages.
