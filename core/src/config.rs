@@ -9,7 +9,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::{Deref, DerefMut, RangeInclusive};
 
-pub use crate::engine::config::AtReload;
+pub use crate::engine::config::{AtReload, XaddLevel};
 
 /// Makes both structs, their tables and their conversions. Defaults, ranges and help come from the engine's rows.
 macro_rules! released_config {
@@ -163,7 +163,8 @@ released_config! {
         kafka_group_expiry_ms: u64 = "kafka-group-expiry",
         transaction_timeout_ms_max: u64 = "max-transaction-timeout",
         transactional_id_expiry_ms: u64 = "transactional-id-expiry",
-        xadd_replicated: bool = "xadd-level",
+        defaults_to_safest: bool = "default-level",
+        xadd_level: XaddLevel = "xadd-level",
         store_interval_ms: u64 = "store-interval",
         replicates_directly: bool = "replicate",
         #[cfg(test)]

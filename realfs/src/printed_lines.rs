@@ -118,7 +118,7 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
     (&["PAIR_NOT_READY reason=…"], Warning,
         "It could not, or not quickly."),
     (&["PAIR_PROMISE state=… reason=…"], Warning,
-        "What a durable reply [means from now on](pair.md#which-promise-holds). Only with `--replicate direct`."),
+        "What a durable reply [means from now on](pair.md#which-promise-holds)."),
     (&["PAIR_DIFFERS setting=… reason=…"], Warning,
         "The machines of a pair differ in a [setting](pair-reference.md#settings-that-differ)."),
     (&["PAIR_AGREES"], Info,

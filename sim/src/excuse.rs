@@ -62,8 +62,7 @@ excuses! {
         "A Kafka consumer that has slept through more than 16 starts can read messages again.";
     /// The jobs that a queue has skipped because a purge or retention had removed them.
     UndonePurge, "undone-purge",
-        "Outside a pair, a deletion, a purge or a new setting is answered when it is durable in the primary. If that \
-         disk or the log's `watermark` is lost before a copy has the change, it is undone. So is a removal by \
+        "If that disk or the log's `watermark` is lost before a copy has the change, it is undone. So is a removal by \
          retention.";
     /// The members of that moment, if the broker can rightly keep them or end them.
     EndedMembership, "ended-membership", "After a restore, a repair or a takeover its members join again.";

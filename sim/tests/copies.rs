@@ -39,8 +39,13 @@ fn config() -> Config {
     Config { segment_bytes: 512, ballast_bytes: 0, space_ahead: 0, idle_anchor_ms: 60_000, ..Config::default() }
 }
 
+/// Most of these tests are about what a copy lacks, so their requests must not wait for it.
+fn lowered(config: Config, needed: Needed, directories: usize, options: &Options) -> Machine {
+    Machine::new(config, needed, directories, options).with_lowered_levels()
+}
+
 fn machine(directories: usize) -> Machine {
-    Machine::new(config(), Needed::Majority, directories, &Options::new(&POSIX))
+    lowered(config(), Needed::Majority, directories, &Options::new(&POSIX))
 }
 
 /// Whether the broker says that so many directories are complete.
@@ -131,7 +136,7 @@ fn numbered(number: u64) -> String {
 /// The first disk is lost. The second has hung before message 15, and the third has compacted all 40.
 fn compacted_ahead(config: Config) -> Machine {
     let config = Config { threshold_divisor: 1024, ..config };
-    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let mut machine = lowered(config, Needed::Majority, 3, &Options::new(&POSIX));
     let client = started(&mut machine);
     assert_eq!(machine.ask(client, "CREATE @t compact=yes\n"), "CREATED t\n");
     for number in 0..40 {
@@ -245,15 +250,17 @@ fn a_copy_that_hangs_or_fails_is_given_up_and_made_again() {
 }
 
 #[test]
-fn with_too_few_copies_a_publish_is_answered_with_the_level_that_it_reached() {
+fn with_too_few_copies_a_publish_gets_an_error_and_the_next_one_is_not_stored() {
     let mut machine = machine(2);
     let client = started(&mut machine);
     set(&mut machine, 1, Condition::Hangs);
     let begun_ns = machine.now().monotonic_ns;
-    assert_eq!(machine.ask(client, "PUB REPLICATED a\n"), "OK 0 DURABLE\n");
+    assert!(machine.ask(client, "PUB REPLICATED a\n").starts_with("ERR NOT_REPLICATED "));
     let waited_ms = (machine.now().monotonic_ns - begun_ns) / 1_000_000;
     let Config { copy_timeout_ms, replicated_wait_ms, .. } = config();
     assert!((replicated_wait_ms..replicated_wait_ms + copy_timeout_ms).contains(&waited_ms), "{waited_ms}");
+    assert!(machine.ask(client, "PUB REPLICATED b\n").starts_with("ERR NO_COPIES "));
+    assert_eq!(machine.ask(client, "PUB DURABLE c\n"), "OK 1 DURABLE\n");
 }
 
 #[test]
@@ -290,7 +297,7 @@ fn an_acknowledgement_can_wait_for_the_copies() {
 }
 
 #[test]
-fn with_too_few_copies_an_acknowledgement_is_answered_with_the_level_that_it_reached() {
+fn with_too_few_copies_an_acknowledgement_gets_an_error() {
     let mut machine = machine(2);
     let client = started(&mut machine);
     machine.ask(client, "PUB REPLICATED a\n");
@@ -298,7 +305,8 @@ fn with_too_few_copies_an_acknowledgement_is_answered_with_the_level_that_it_rea
     machine.ask(client, "RESERVE q 1 0 60000\n");
     set(&mut machine, 1, Condition::Hangs);
     machine.send(client, "ACK g 0 REPLICATED\n");
-    assert_eq!(machine.ask(client, "CONFIRM q 0 REPLICATED\n"), "ACKED 1 DURABLE\nCONFIRMED 1 DURABLE\n");
+    let replies = machine.ask(client, "CONFIRM q 0 REPLICATED\n");
+    assert_eq!(replies.matches("ERR NOT_REPLICATED ").count(), 2, "{replies}");
 }
 
 /// The broker answers it before it stops.
@@ -320,8 +328,8 @@ fn a_stop_answers_an_acknowledgement_that_waits_for_the_copies() {
             }
             replies.extend(machine.take_replies(client));
         }
-        let level = if condition == Condition::Works { "REPLICATED" } else { "DURABLE" };
-        assert_eq!(replies, format!("ACKED 1 {level}\n"));
+        let expected = if condition == Condition::Works { "ACKED 1 REPLICATED\n" } else { "ERR NOT_REPLICATED " };
+        assert!(replies.starts_with(expected), "{replies}");
     }
 }
 
@@ -394,7 +402,7 @@ fn without_copies_a_topic_that_needs_them_says_so() {
 #[test]
 fn files_that_a_person_has_copied_are_forced() {
     let with_indexes = Config { index_stride_bytes: 150, ..config() };
-    let mut machine = Machine::new(with_indexes, Needed::Majority, 2, &Options::new(&POSIX));
+    let mut machine = lowered(with_indexes, Needed::Majority, 2, &Options::new(&POSIX));
     let client = started(&mut machine);
     for message in 0..30 {
         assert_eq!(
@@ -687,8 +695,8 @@ fn while_the_store_does_not_answer_other_levels_go_on() {
     let client = started_with_store(&mut machine);
     machine.store.as_mut().unwrap().condition = Condition::Hangs;
     assert_eq!(machine.ask(client, "PUB DURABLE a\n"), "OK 0 DURABLE\n");
-    assert_eq!(machine.ask(client, "PUB REPLICATED b\n"), "OK 1 DURABLE\n");
-    assert_eq!(machine.ask(client, "PUB REPLICATED c\n"), "OK 2 DURABLE\n");
+    assert!(machine.ask(client, "PUB REPLICATED b\n").starts_with("ERR NOT_REPLICATED "));
+    assert_eq!(machine.ask(client, "PUB DURABLE c\n"), "OK 2 DURABLE\n");
     let told = |machine: &Machine, name: &str| {
         machine.reports.iter().filter(|report| report.to_string().starts_with(name)).count()
     };

@@ -34,7 +34,7 @@ impl Copied {
     fn without_its_copy() -> Copied {
         let mut copied = Copied::new();
         copied.machine.directories[1].condition = Condition::Hangs;
-        assert_eq!(copied.line("PUB REPLICATED a\n"), "OK 0 DURABLE\n");
+        assert!(copied.line("PUB REPLICATED a\n").starts_with("ERR NOT_REPLICATED "));
         copied
     }
 
@@ -82,7 +82,7 @@ fn p18_with_too_few_copies_acks_all_waits_for_its_timeout_and_stores_nothing() {
     assert!(copied.line("METRICS\n").contains(" limit=copies reached=1 refusals_total=3\n"));
     copied.produce(ANYBODY, 1, 30_000);
     assert_eq!(copied.response().0, Ok(1));
-    assert_eq!(copied.line("PUB REPLICATED b\n"), "OK 2 DURABLE\n");
+    assert_eq!(copied.line("PUB DURABLE b\n"), "OK 2 DURABLE\n");
 }
 
 #[test]

@@ -27,10 +27,11 @@ fn replicating(run: &Run) -> (MockS3, Broker) {
     (s3, broker)
 }
 
-/// Publishes a message that is its offset. Returns the level of the reply.
+/// Stores a message that is its offset, and waits for the copies. Returns `REPLICATED`, or the code of the error.
 fn publish(broker: &Broker, offset: usize) -> String {
-    let reply = Connection::open(broker.address()).ask(&format!("PUB REPLICATED {offset}"));
-    reply.strip_prefix(&format!("OK {offset} ")).unwrap_or_else(|| panic!("{reply}")).to_owned()
+    let mut client = Connection::open(broker.address());
+    assert_eq!(client.ask(&format!("PUB DURABLE {offset}")), format!("OK {offset} DURABLE"));
+    client.ask("FORCE REPLICATED").split(' ').nth(1).expect("a level or a code").to_owned()
 }
 
 fn assert_has(broker: &Broker, messages: usize) {

@@ -66,7 +66,7 @@ impl Site {
     fn waits_for_the_operator(&self) {
         let broker = Broker::spawn(self.command(&["--replicated-wait", "200ms"]));
         let lost = broker.wait_for_line("COPY_LOST ");
-        assert_eq!(Connection::open(broker.address()).ask("PUB REPLICATED x"), "OK 0 DURABLE");
+        assert!(Connection::open(broker.address()).ask("PUB REPLICATED x").starts_with("ERR NO_COPIES "));
         let command: Vec<&str> = lost.split_once(": plimsoll ").unwrap().1.split(' ').collect();
         assert!(run(&command).status.success(), "{lost}");
         broker.wait_for_line("COPIES ");

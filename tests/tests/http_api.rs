@@ -370,32 +370,33 @@ fn a_request_that_changes_nothing_says_so() {
 }
 
 #[test]
-fn replicated_answered_durable_is_a_warning_or_an_error() {
+fn a_level_that_is_not_reached_is_an_error() {
     let dir = tempfile::tempdir().unwrap();
     let (data, disk) = (dir.path().join("data"), tempfile::tempdir().unwrap());
     let copy = disk.path().join("copy");
-    let flags = ["--replicated-wait", "50ms", "--copy", copy.to_str().unwrap()];
+    let flags = ["--visible", "durable", "--replicated-wait", "50ms", "--copy", copy.to_str().unwrap()];
     let first = Broker::start(&data, &flags);
     first.wait_for_line("COPIES needed=2 complete=2");
     first.stop();
     drop(disk);
     let (_broker, address) = broker_with_page(&data, &flags);
-    for (offset, strict) in [(0, false), (1, true)] {
+    for body in [json!({"value": "a"}), json!({"value": "a", "level": "REPLICATED", "strict": false})] {
+        let (status, answer) = ask(&address, PUBLISH, &body);
+        assert_eq!((status, answer["code"].as_str()), (409, Some("NO_COPIES")), "{answer}");
+    }
+    for offset in [0, 1] {
+        let published = done(&address, PUBLISH, &json!({"value": "a", "level": "DURABLE"}));
+        assert_eq!((&published["offset"], &published["level"]), (&json!(offset), &json!("DURABLE")));
         let check = |line: &str, mut body: Value| {
-            (body["level"], body["strict"]) = (json!("REPLICATED"), json!(strict));
+            body["level"] = json!(["DEFAULT", "REPLICATED"][offset]);
             let (status, answer) = ask(&address, line, &body);
-            let (expected, field) =
-                if strict { ((504, Some("BELOW_LEVEL")), "detail") } else { ((200, None), "warning") };
-            assert_eq!((status, answer["code"].as_str()), expected, "{answer}");
-            assert!(answer[field].to_string().contains("DURABLE but not REPLICATED"), "{answer}");
+            assert_eq!((status, answer["code"].as_str()), (504, Some("NOT_REPLICATED")), "{answer}");
         };
-        check(PUBLISH, json!({"value": "a"}));
         done(&address, "POST /v1/topics/default/groups/g/fetch", &json!({}));
         check("POST /v1/topics/default/groups/g/ack", json!({"offset": offset}));
         done(&address, "POST /v1/topics/default/queues/q/reserve", &json!({}));
         check("POST /v1/topics/default/queues/q/confirm", json!({"offsets": [offset]}));
     }
-    assert_eq!(done(&address, PUBLISH, &json!({"value": "a", "strict": true}))["warning"], Value::Null);
 }
 
 #[test]

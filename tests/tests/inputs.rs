@@ -152,7 +152,7 @@ fn once_continues_a_run_that_stopped_halfway() {
 }
 
 #[test]
-fn a_lower_level_is_a_warning_or_an_error() {
+fn a_level_that_is_not_reached_is_an_error() {
     let mut shell = Shell::new();
     let (data, copy) = (shell.dir.path().join("primary"), shell.dir.path().join("copy"));
     let with_copy = |wait| Broker::start(&data, &["--copy", copy.to_str().unwrap(), "--replicated-wait", wait]);
@@ -164,10 +164,9 @@ fn a_lower_level_is_a_warning_or_an_error() {
     fs::remove_dir_all(&copy).unwrap();
     fs::write(&copy, "no directory").unwrap();
     shell.broker = with_copy("10ms");
-    for (flags, expected) in [("--once", 0), ("--require-level", 1), ("--once --require-level", 1)] {
-        let (code, out, error) = shell.run(&format!("pub --level replicated --file pub-cr.txt {flags}"));
-        assert!(code == expected && out.starts_with("2 messages DURABLE"), "{flags}: {out}");
-        assert!(error.contains("NOT REPLICATED: 2 messages only DURABLE"), "{flags}: {error}");
+    for flags in ["", "--level replicated", "--level replicated --require-level"] {
+        let (code, out, error) = shell.run(format!("pub --file pub-cr.txt {flags}").trim_end());
+        assert!(code == 1 && out.is_empty() && error.contains("NO_COPIES"), "{flags}: {out}{error}");
     }
 }
 

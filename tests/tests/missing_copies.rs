@@ -1,7 +1,7 @@
 //! The real program with copies that are replaced under it, left out, or all missing (P18).
 
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, run, serve};
-use plimsoll_tests::contents;
+use plimsoll_tests::{contents, resp};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -140,8 +140,9 @@ fn commands_say_that_messages_wait_for_a_missing_copy() {
     fs::create_dir(&mount).unwrap();
     let broker = start(&data, &[&mount.join("copy")]);
     let mut client = Connection::open(broker.address());
-    assert_eq!(client.ask("CREATE @v visible=replicated"), "CREATED v");
+    assert_eq!(client.ask("CREATE @v"), "CREATED v");
     assert_eq!(client.ask("OPEN @v q start"), "OPENED 0 new");
+    assert_eq!(client.ask("ALTER @default visible=durable"), "ALTERED default");
     fs::rename(&mount, away).unwrap();
     broker.wait_for_line("COPIES needed=2 complete=1");
     assert_eq!(client.ask("PUB @v DURABLE job"), "OK 0 DURABLE");
@@ -174,7 +175,7 @@ fn p6_a_topic_that_waits_for_its_copies_after_a_start_does_not_look_empty() {
     let copy = mount.join("copy");
     let broker = start(&data, &[&copy]);
     let mut client = Connection::open(broker.address());
-    assert_eq!(client.ask("CREATE @v visible=replicated"), "CREATED v");
+    assert_eq!(client.ask("CREATE @v"), "CREATED v");
     assert_eq!(client.ask("OPEN @v q start"), "OPENED 0 new");
     assert_eq!(client.ask("PUB @v REPLICATED job"), "OK 0 REPLICATED");
     assert!(broker.stop().success());
@@ -202,4 +203,44 @@ fn p6_a_topic_that_waits_for_its_copies_after_a_start_does_not_look_empty() {
     fs::rename(&away, &mount).unwrap();
     let broker = Broker::start(&data, &["--copy", text(&copy)]);
     assert!(Connection::open(broker.address()).ask("READ @v 0 1 0").starts_with("MSG 0 "));
+}
+
+#[test]
+fn p18_without_its_copy_a_broker_stores_nothing_by_default_until_it_may_go_on_alone() {
+    let scratch = tempfile::tempdir().unwrap();
+    let [data, mount, away] = directories(&scratch);
+    fs::create_dir(&mount).unwrap();
+    let broker = Broker::start(&data, &["--copy", text(&mount.join("copy")), "--replicated-wait", "1s"]);
+    broker.wait_for_line("COPIES needed=2 complete=2");
+    let command = |words: &[&str]| {
+        let output = run([words, &["--address", broker.address()]].concat());
+        (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    };
+    let add = || resp::call(&mut Connection::open(broker.address()), &["XADD", "default", "*", "value", "x"]);
+    assert!(command(&["pub", "one"]).1.starts_with("1 message REPLICATED"));
+    assert_eq!(command(&["copy", "alone"]).0, 1);
+
+    fs::rename(&mount, &away).unwrap();
+    broker.wait_for_line("COPIES needed=2 complete=1");
+    for level in ["default", "replicated"] {
+        let (code, said) = command(&["pub", "--level", level, "lost"]);
+        assert!(code == 1 && said.contains("NO_COPIES") && said.contains("plimsoll copy alone"), "{said}");
+    }
+    assert!(format!("{:?}", add()).contains("NO_COPIES"));
+    assert!(command(&["pub", "--level", "durable", "two"]).1.starts_with("1 message DURABLE, offset 1,"));
+    assert_eq!(broker.read_all(None).len(), 1);
+
+    assert_eq!(command(&["copy", "alone"]).0, 0);
+    assert!(command(&["pub", "three"]).1.starts_with("1 message DURABLE, offset 2,"));
+    assert!(matches!(add(), resp::Value::Bulk(_)));
+    assert_eq!(command(&["pub", "--level", "replicated", "lost"]).0, 1);
+    assert_eq!(broker.read_all(None).len(), 4);
+
+    let lines = broker.lines().len();
+    fs::rename(&away, &mount).unwrap();
+    broker.wait_for_line_after(lines, "COPIES needed=2 complete=2");
+    let deadline = Instant::now() + PATIENCE;
+    while !command(&["pub", "four"]).1.starts_with("1 message REPLICATED") {
+        assert!(Instant::now() < deadline);
+    }
 }

@@ -37,6 +37,11 @@ impl Site {
         Site { s3: MockS3::start(1000), scratch: tempfile::tempdir().unwrap(), addresses, pages, flags: &[] }
     }
 
+    /// Its standby keeps no relay log, so nothing is replicated while the store fails.
+    fn through_store() -> Site {
+        Site { flags: &["--replicate", "store"], ..Site::new() }
+    }
+
     fn data(&self, machine: usize) -> PathBuf {
         self.scratch.path().join(format!("machine {machine}"))
     }
@@ -90,11 +95,13 @@ impl Site {
         run(&self.addresses[0], &[&["set-aside"], args, &["--data", self.data(0).to_str().unwrap()]].concat(), b"")
     }
 
-    /// Machine 0 takes three messages that the store never gets, and returns as the standby.
+    /// Machine 0 serves alone, takes three messages that the store never gets, and returns as the standby.
     fn leave_messages_behind(&self) -> [Broker; 2] {
         let [old, mut new] = self.start();
         publish(&old, &["--level", "replicated", "one"]);
         self.s3.inject("PUT ", Fault::Refuse(403, "AccessDenied"), u64::MAX);
+        self.wait_for_status(0, "durable requests are refused");
+        assert_eq!(run(old.address(), &["pair", "alone"], b"").0, 0);
         publish(&old, &["two"]);
         assert_eq!(run(old.address(), &["topic", "create", "new shop", "--partitions", "3"], b"").0, 0);
         publish(&old, &["--topic", "new shop", "--key", "17", "three", "four"]);
@@ -161,7 +168,7 @@ fn a_primary_does_not_hand_over_to_a_standby_that_has_just_stopped() {
 
 #[test]
 fn p19_a_primary_that_returns_sets_aside_what_only_it_has_until_the_import() {
-    let site = Site::new();
+    let site = Site::through_store();
     let [old, new] = site.leave_messages_behind();
     // A restart of the standby changes nothing of it.
     drop(old);
@@ -188,7 +195,7 @@ fn p19_a_primary_that_returns_sets_aside_what_only_it_has_until_the_import() {
 
 #[test]
 fn what_is_set_aside_goes_only_with_a_yes_also_if_its_list_is_damaged() {
-    let site = Site::new();
+    let site = Site::through_store();
     let [_old, new] = site.leave_messages_behind();
     let (code, _, error) = site.set_aside(&["discard"]);
     assert!(code == 2 && error.contains("gives up 3 messages"), "{error}");
@@ -216,6 +223,76 @@ fn p19_a_frozen_primary_loses_its_place_and_becomes_the_standby_in_the_same_proc
     site.wait_until_ready(1);
     frozen.wait_for_line("STANDBY ");
     assert_eq!(values(&successor), ["one"]);
+}
+
+#[test]
+fn p15_a_primary_that_wakes_up_delivers_no_job_that_its_successor_has_finished() {
+    let site = Site::new();
+    let [frozen, mut successor] = site.start();
+    publish(&frozen, &["confirmed", "cancelled"]);
+    let mut workers = [(); 2].map(|()| Connection::open(frozen.address()));
+    for worker in &mut workers {
+        assert!(worker.ask("OPEN q start").starts_with("OPENED "));
+    }
+    frozen.pause();
+    for worker in &mut workers {
+        worker.send("RESERVE q 1 0 30000\n");
+    }
+    successor.wait_until_ready();
+    let mut other = Connection::open(successor.address());
+    assert_eq!(other.ask("RESERVE q 1 30000 30000"), "MSG 0 confirmed");
+    assert_eq!(other.line(), "END 1");
+    assert_eq!([other.ask("CONFIRM q 0"), other.ask("CANCEL q 1")], ["CONFIRMED 1", "CANCELLED 1"]);
+    frozen.go_on();
+    for worker in &mut workers {
+        let reply = worker.try_line();
+        assert!(reply.as_ref().is_none_or(|reply| reply.starts_with("ERR ")), "{reply:?}");
+    }
+}
+
+#[test]
+fn p18_the_default_pair_loses_no_answered_message_in_a_kill() {
+    let site = Site::new();
+    let [primary, mut successor] = site.start();
+    site.wait_for_status(0, "any one of primary, standby and store");
+    site.s3.set_latency(Duration::from_millis(30));
+    let mut producer = Connection::open(primary.address());
+    for number in 0..200 {
+        assert_eq!(producer.ask(&format!("PUB DURABLE {number}")), format!("OK {number} DURABLE"));
+    }
+    drop(primary);
+    successor.wait_until_ready();
+    assert_eq!(values(&successor).len(), 200);
+}
+
+#[test]
+fn p19_a_directory_that_is_started_without_its_pair_stores_and_delivers_nothing() {
+    let site = Site::new();
+    let [primary, mut successor] = site.start();
+    publish(&primary, &["one"]);
+    assert!(primary.stop().success());
+    successor.wait_until_ready();
+    let data = site.data(0);
+    let stray = Broker::spawn(serve(injecting_binary(), &data, &[]));
+    let mut client = Connection::open(stray.address());
+    for request in ["PUB DURABLE two", "PUB WRITTEN two", "PUB DEFAULT two", "RESERVE q 1 0 1000", "PURGE end"] {
+        let reply = client.ask(request);
+        assert!(reply.starts_with("ERR NO_COPIES this directory belongs to a pair"), "{request}: {reply}");
+    }
+    assert_eq!(values(&stray), ["one"]);
+
+    let forget = |flags: &[&str]| {
+        let command = [&["copy", "forget", STORE, "--data", data.to_str().unwrap()], flags].concat();
+        plimsoll_tests::broker::run(command)
+    };
+    let refused = forget(&[]);
+    assert!(refused.status.code() == Some(1) && String::from_utf8_lossy(&refused.stderr).contains("--force"));
+    assert!(forget(&["--force"]).status.success());
+    let deadline = Instant::now() + PATIENCE;
+    while client.ask("PUB DEFAULT two") != "OK 1 DURABLE" {
+        assert!(Instant::now() < deadline);
+        std::thread::sleep(Duration::from_millis(100));
+    }
 }
 
 #[test]
@@ -291,7 +368,8 @@ fn xadd_waits_for_the_store_and_lower_levels_are_counted() {
     let [primary, _standby] = site.start();
     let added = resp::call(&mut Connection::open(primary.address()), &["XADD", "events", "*", "a", "1"]);
     assert!(matches!(added, Value::Bulk(_)), "{added:?}");
-    publish(&primary, &["one"]);
+    publish(&primary, &["--level", "durable", "one"]);
+    publish(&primary, &["--level", "written", "two"]);
     let metrics = get(&site.pages[0], "/metrics");
     for count in ["{topic=\"events\"} 0", "{topic=\"default\"} 1"] {
         assert!(metrics.contains(&format!("publishes_below_replicated_total{count}")), "{metrics}");
@@ -320,6 +398,7 @@ fn both_machines_have_the_metrics_that_the_alerts_and_the_manual_name() {
 fn both_stop_while_the_store_hangs_and_the_primary_goes_on_meanwhile() {
     let site = Site::new();
     let [primary, standby] = site.start();
+    site.wait_for_status(0, "any one of primary, standby and store");
     site.s3.inject("", Fault::Hang, u64::MAX);
     publish(&primary, &["one"]);
     site.wait_for_status(0, "not ready: ");
@@ -334,12 +413,12 @@ fn both_stop_while_the_store_hangs_and_the_primary_goes_on_meanwhile() {
 
 #[test]
 fn the_page_shows_both_machines_and_what_is_set_aside() {
-    let site = Site::new();
+    let site = Site::through_store();
     let [old, new] = site.leave_messages_behind();
-    publish(&new, &["only durable"]);
+    publish(&new, &["--level", "written", "only written"]);
     let page = page_of(&new.wait_for_line("PAGE "));
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
-    for text in ["A takeover has left 3 messages behind", "ready to take over", "below REPLICATED: default"] {
+    for text in ["A takeover has left 3 messages behind", "ready to take over", "below DURABLE: default"] {
         browser.wait_for_text(text);
     }
     browser.picture("pair-primary");

@@ -72,6 +72,17 @@ pub struct ProcessSetup {
     pub requires_data: bool,
 }
 
+/// The setting `--xadd-level`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum XaddLevel {
+    /// `DURABLE`.
+    Durable,
+    /// `REPLICATED`.
+    Replicated,
+    /// What `--default-level` says.
+    Default,
+}
+
 /// The type of a field.
 trait Field {
     fn of(value: u64) -> Self;
@@ -86,6 +97,12 @@ impl Field for u64 {
 impl Field for u32 {
     fn of(value: u64) -> u32 {
         value as u32
+    }
+}
+
+impl Field for XaddLevel {
+    fn of(value: u64) -> XaddLevel {
+        [XaddLevel::Durable, XaddLevel::Replicated, XaddLevel::Default][value as usize]
     }
 }
 
@@ -215,20 +232,21 @@ settings! {
         /// Give up a copy (--copy) whose disk has not answered for this time, and go on without it. An object store has
         /// 12 times as long.
         copy_timeout_ms: u64 = 5000, "copy-timeout", Milliseconds, 1..=MS_MAX, Applied;
-        /// Maximum time that a publish waits for REPLICATED while there are too few copies. Then it is answered
-        /// DURABLE.
+        /// Maximum time that a request waits for replication while there are too few copies. Then it gets an error.
         replicated_wait_ms: u64 = 10_000, "replicated-wait", Milliseconds, 0..=MS_MAX, Applied;
-        /// The level that XADD and EXEC of Redis wait for. Their replies can't name a level, so they fail if it is not
-        /// reached. `replicated` needs copies.
-        xadd_replicated: bool = false, "xadd-level", Words(&["durable", "replicated"]), 0..=1,
-            NeedsRestart("open connections have the old level");
+        /// The level of a request that names none. `safest`: REPLICATED if there are copies, as for Kafka's acks=all.
+        /// In a pair DURABLE waits for replication too.
+        defaults_to_safest: bool = true, "default-level", Words(&["durable", "safest"]), 0..=1, Applied;
+        /// The level of Redis's XADD and EXEC, which can't name one. `replicated` needs copies.
+        xadd_level: XaddLevel = XaddLevel::Default, "xadd-level", Words(&["durable", "replicated", "default"]), 0..=2,
+            Applied;
         /// Minimum time between two uploads to an object store, unless 4 MiB are waiting. It saves requests, and delays
         /// REPLICATED by about that time.
         store_interval_ms: u64 = 0, "store-interval", Or("off", &Milliseconds), 0..=1000, Applied;
-        /// How a pair replicates. `direct`: every durable reply waits for the standby or the store, whichever is first,
-        /// and survives the loss of any one of primary, standby and store. `store`: only REPLICATED waits, for the
-        /// store, and survives the loss of both machines.
-        replicates_directly: bool = false, "replicate", Words(&["store", "direct"]), 0..=1, Applied;
+        /// How a pair replicates. Every durable reply waits for that. `direct`: for the standby or the store, whichever
+        /// is first, which survives the loss of any one of primary, standby and store. `store`: for the store, which is
+        /// slower, and survives the loss of both machines.
+        replicates_directly: bool = true, "replicate", Words(&["store", "direct"]), 0..=1, Applied;
     }
     "Start and checks" {
         /// How much of the closed segments a start reads before the broker is ready: the newest ones of all topics. The

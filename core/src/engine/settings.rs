@@ -63,7 +63,8 @@ setting_table! {
     PackBelow: "pack-below-percent", "pack-below-percent", COUNT, 100, 50;
     /// How often a work queue delivers a message. If it is still not confirmed then, it goes to the dead letters.
     MaxDeliveries: "max-deliveries", "max-deliveries", COUNT, 1_000_000, 0;
-    /// When consumers get a message: when it is durable, or when the copies have it too (--copy).
+    /// When consumers get a message: when it is durable, or when the copies have it too. With copies (--copy) the
+    /// default is `replicated`, and in a pair it is always that.
     Visible: "visible", "visible", Unit::Words(&["durable", "replicated"]), 1, 0;
     /// Maximum size of a message of this topic, instead of --max-payload.
     MaxMessageBytes: "max-message-bytes", "max-message-bytes", BYTES, PAYLOAD_BYTES_CEILING as u64, 0;

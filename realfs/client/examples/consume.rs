@@ -57,7 +57,7 @@ async fn archive(
     if let Some(position) = batch.last_position() {
         // The acknowledgement survives a power loss, so the files must too.
         fs::File::open(directory)?.sync_all()?;
-        client.ack_position(Some(topic), group, position, Level::Durable).await?;
+        client.ack_position(Some(topic), group, position, Level::Default).await?;
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ fn main() -> Result<(), Error> {
     client.create("orders")?;
 
     for order in ["order 17", "order 18"] {
-        let receipt = client.store(Some("orders"), Level::Durable, &Publication::new(order.as_bytes()))?;
+        let receipt = client.store(Some("orders"), Level::Default, &Publication::new(order.as_bytes()))?;
         println!("offset {} is {}", receipt.offset, receipt.level.as_str());
     }
 
@@ -21,7 +21,7 @@ fn main() -> Result<(), Error> {
         }
     }
     if let Some(position) = batch.last_position() {
-        client.ack_position(Some("orders"), "billing", position, Level::Durable)?;
+        client.ack_position(Some("orders"), "billing", position, Level::Default)?;
     }
     Ok(())
 }

@@ -250,7 +250,7 @@ requests! {
     /// Waits until everything that was published on this connection has reached this level, which is at least [`Level::Durable`]. Returns the level that it
     /// has. So a client can publish at a lower level, which is quicker, and wait once.
     ///
-    /// With too few copies the result is [`Level::Durable`] instead of [`Level::Replicated`]. If an earlier connection ended with messages below
+    /// If an earlier connection ended with messages below
     /// `level`, this fails with [`Error::Unforced`](crate::Error::Unforced) until you publish again.
     fn force(level: Level) -> Level {
         force(level)
@@ -267,7 +267,7 @@ requests! {
         ask("ACCEPTSETTINGS", None, &[], "FORCED ", |level| crate::wire::parse_level(level, Level::Replicated))
     }
 
-    /// Lets the primary of a pair with direct replication answer without it, until it can replicate again.
+    /// Lets a broker with too few copies answer from its own disk, until it can replicate again.
     fn serve_alone() -> () {
         ask("SERVEALONE", None, &[], "FORCED ", |_| Some(()))
     }

@@ -153,7 +153,7 @@ impl<T: Transport> Session<T> {
             let (_, level) = self.ask_at(request, "CONFIRMED ", |rest| number_and_level(rest, asked)).await?;
             levels.push(level);
         }
-        Ok(levels.into_iter().min().unwrap_or(asked))
+        Ok(levels.into_iter().min().unwrap_or(asked.least()))
     }
 
     async fn cancel_jobs(&mut self, topic: Option<&str>, group: &str, jobs: &[Position]) -> Result<u64, Error> {

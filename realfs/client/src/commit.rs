@@ -80,7 +80,7 @@ impl<T: Transport> Session<T> {
                 continue;
             }
             return match reply {
-                Ok(Committed { level, results, duplicate, .. }) if level < asked => {
+                Ok(Committed { level, results, duplicate, .. }) if level < asked.least() => {
                     Err(Error::CommittedBelowLevel { asked, level, results, duplicate })
                 }
                 Err(error) if error.is(Code::Halted) => {

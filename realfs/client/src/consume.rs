@@ -28,8 +28,7 @@ requests! {
         ask("ACK", topic, &[Word::Name(group), Word::Number(offset)], "ACKED ", first_number)
     }
 
-    /// As `ack`, but returns when the acknowledgement has reached this level. Also returns the level that it has: with too few copies
-    /// it can be [`Level::Durable`] instead of [`Level::Replicated`].
+    /// As `ack`, but returns when the acknowledgement has reached this level. Also returns the level that it has.
     fn ack_at(topic: Option<&str>, group: &str, offset: u64, level: Level) -> (u64, Level) {
         ask(
             "ACK",

@@ -245,10 +245,9 @@ codes! {
     OverMemory = "OVER_MEMORY",
     /// The user may not do this, or the client has not signed in. The answer is the same whether the topic exists or not.
     Denied = "DENIED",
-    /// The publish asks for [`Level::Replicated`], and the broker has no copies. Or it is the primary of a pair with
-    /// `--replicate direct`, and can't replicate. Nothing was stored.
+    /// The request needs copies, and the broker has none, or too few that work. Nothing was stored.
     NoCopies = "NO_COPIES",
-    /// The request has taken effect on the primary of a pair, and a takeover can still undo it. Send it again until
+    /// The request has taken effect on the primary, and a takeover or a lost disk can still undo it. Send it again until
     /// the answer is another one. A publish then needs an id, or it can be stored twice.
     NotReplicated = "NOT_REPLICATED",
 }

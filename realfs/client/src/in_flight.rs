@@ -64,7 +64,7 @@ impl InFlight {
     pub(crate) fn note_forced(&mut self, asked: Level, reached: Level) -> Result<Level, Error> {
         self.lowest = self.lowest.map(|lowest| lowest.max(reached));
         match self.lowest_earlier {
-            Some(level) if level < asked => {
+            Some(level) if level < asked.least() => {
                 self.is_unforced_reported = true;
                 Err(Error::Unforced { level })
             }

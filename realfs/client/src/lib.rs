@@ -11,13 +11,13 @@
 //! use plimsoll_client::{Client, Level, Options, Publication};
 //!
 //! let mut client = Client::connect("127.0.0.1:7717", Options::default())?;
-//! let receipt = client.store(Some("orders"), Level::Durable, &Publication::new(b"order 17 paid"))?;
+//! let receipt = client.store(Some("orders"), Level::Default, &Publication::new(b"order 17 paid"))?;
 //! println!("offset {} is {}", receipt.offset, receipt.level.as_str());
 //! # Ok::<(), plimsoll_client::Error>(())
 //! ```
 //!
 //! [`Client::store`] succeeds only if the message has that level. [`Client::publish`] returns an [`Outcome`] instead, which you must check: it
-//! can be a refusal, a lost reply, or `DURABLE` where you asked for `REPLICATED`.
+//! can be a refusal or a lost reply.
 //!
 //! To publish fast, don't wait for each reply: send many messages with [`Client::publish_nowait`] and take the replies later
 //! with [`Client::recv_reply`], in the same order. [`Publisher`] does that, and sends again what a full queue refused.
@@ -106,7 +106,7 @@
 //!
 //! let mut transaction = Transaction::new();
 //! transaction.publish(Some("invoices"), &Publication::new(b"invoice 17")).confirm(Some("orders"), "billing", &[offset]);
-//! let committed = client.commit(Level::Durable, &transaction)?;
+//! let committed = client.commit(Level::Default, &transaction)?;
 //! println!("the invoice has offset {}", committed.results[0]);
 //! # Ok::<(), plimsoll_client::Error>(())
 //! ```

@@ -11,7 +11,7 @@ pub enum Outcome {
     Stored {
         /// Its offset. Of a batch: the offset of the first message; the others follow it.
         offset: u64,
-        /// How safe it is. **This can be less than was asked for:** with too few copies, [`Level::Replicated`] is answered [`Level::Durable`].
+        /// How safe it is.
         level: Level,
     },
     /// The broker refused it. Nothing was stored, unless [`BrokerError::may_have_taken_effect`].

@@ -101,7 +101,7 @@ pub struct Summary {
     pub duplicates: u64,
     /// Of `stored`: messages with an id, where the broker is too old to tell whether they are duplicates.
     pub possible_duplicates: u64,
-    /// Of `stored`: messages that are less safe than was asked for. With too few copies, `REPLICATED` is answered `DURABLE`.
+    /// Of `stored`: messages that are less safe than was asked for.
     pub below_level: u64,
     /// Messages that waited in a batch that was never sent.
     pub unsent: u64,
@@ -399,7 +399,7 @@ impl Publisher {
                     Some(false) => {}
                     None => summary.possible_duplicates += count,
                 }
-                summary.below_level += if level < self.level { count } else { 0 };
+                summary.below_level += if level < self.level.least() { count } else { 0 };
                 summary.first_offset.get_or_insert(offset);
                 summary.last_offset = Some(offset + count - 1);
                 if let Some(partition) = partition {

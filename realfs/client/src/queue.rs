@@ -204,8 +204,7 @@ requests! {
         )
     }
 
-    /// As `confirm`, but returns when the confirmation has reached this level. Returns the level that it has: with too few copies it can
-    /// be [`Level::Durable`] instead of [`Level::Replicated`].
+    /// As `confirm`, but returns when the confirmation has reached this level. Returns the level that it has.
     fn confirm_at(topic: Option<&str>, group: &str, offsets: &[u64], level: Level) -> Level {
         ask(
             "CONFIRM",

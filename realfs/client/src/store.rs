@@ -93,7 +93,9 @@ impl<T: Transport> Session<T> {
 
     fn receipt(&self, asked: Level, outcome: Outcome) -> Result<Receipt, Error> {
         match outcome {
-            Outcome::Stored { offset, level } if level < asked => Err(Error::BelowLevel { offset, asked, level }),
+            Outcome::Stored { offset, level } if level < asked.least() => {
+                Err(Error::BelowLevel { offset, asked, level })
+            }
             Outcome::Stored { offset, level } => Ok(Receipt {
                 partition: self.publishes.partition,
                 offset,

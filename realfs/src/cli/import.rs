@@ -63,7 +63,7 @@ pub(crate) struct Args {
     #[arg(value_name = "FILE")]
     file: Option<PathBuf>,
     /// How safe a message must be before the broker replies
-    #[arg(long, value_enum, default_value_t = LevelArg::Durable, ignore_case = true)]
+    #[arg(long, value_enum, default_value_t = LevelArg::Default, ignore_case = true)]
     level: LevelArg,
     /// How many messages are sent before the first reply has come. With 1 they keep their order even if others publish to the topic so
     /// fast that its queue is full
@@ -144,8 +144,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
     let settled = if matches!(stopped, Some(Failure::Client(_))) { Ok(()) } else { topic.settle() };
     let has_wrong_line = settled.is_ok() && matches!(stopped, Some(Failure::Usage(_) | Failure::Refused(_)));
     let stopped = stopped.or(settled.err());
-    let needs_copies = stopped.is_none() && args.level == LevelArg::Replicated;
-    let unreplicated = if needs_copies { topic.wait_for_copies().err() } else { None };
+    let unreplicated = if stopped.is_none() { topic.wait_for_copies().err() } else { None };
     bar.finish_and_clear();
     let (summary, lost) = topic.finish();
     let left_out = summary.left_out;

@@ -4,7 +4,7 @@
 use super::connection::Connection;
 use super::failure::{Failure, exit_code, say};
 use super::{escape, pair};
-use plimsoll_client::{Client, Level};
+use plimsoll_client::{Client, Code};
 use plimsoll_core::engine::copies::PairPromise;
 use plimsoll_core::engine::pair::Difference;
 
@@ -25,7 +25,7 @@ Examples:
 Exit codes: 0 accepted, 1 refused, 2 usage, 6 cannot connect, 7 the store does not have it yet.";
 
 const ALONE_HELP: &str = "\
-With --replicate direct, a primary that reaches neither its standby nor the store refuses durable requests. After this \
+A primary that reaches neither its standby nor the store refuses durable requests. After this \
 command it answers them from its own disk, also Kafka's acks=all and XADD. If that disk is lost, so are they, and \
 after a takeover they are set aside. That ends by itself when the store has caught up, and at a restart.
 
@@ -93,7 +93,10 @@ fn accept(connection: &Connection, accepts_sign_in: bool) -> Result<(), Failure>
         )));
     }
     // Also without any, so that a repetition waits for the store.
-    let level = client.accept_settings()?;
+    let is_replicated = match client.accept_settings() {
+        Err(error) if error.is(Code::NotReplicated) => false,
+        accepted => accepted.map(|_| true)?,
+    };
     // The earlier descriptions tell of values that are no longer held.
     let accepted = differences(&mut client)?;
     for Difference { setting, .. } in &open {
@@ -101,7 +104,7 @@ fn accept(connection: &Connection, accepts_sign_in: bool) -> Result<(), Failure>
         let description = now.map_or_else(|| format!("--{setting}"), |one| one.description.clone());
         say(format_args!("accepted the difference in {}", escape::text(&description)))?;
     }
-    if level != Level::Replicated {
+    if !is_replicated {
         let sentence = "the primary has accepted, but the store does not have that yet, so a takeover could undo it; \
                         run this again when the store answers";
         return Err(Failure::Unknown(sentence.into()));

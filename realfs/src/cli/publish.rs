@@ -56,12 +56,11 @@ takes them.
 Lines may end with LF, CRLF or CR. A UTF-8 byte order mark is dropped, and UTF-16 is refused, or named in a warning if it may be binary \
 data; --raw and --whole keep the exact bytes. Empty lines are skipped and counted.
 
-While too few copies work, the broker answers --level replicated with DURABLE. That is a warning, and with --require-level an error. \
 If the reply to a message is lost, the message is counted as UNKNOWN: it was stored or not.
 
 At the first Ctrl-C nothing more is sent, and the summary is printed as soon as the replies have come. The second one ends the command.
 
-Exit codes: 0 all stored or duplicates, 1 the broker answered ERR or --require-level failed, 2 usage, 6 cannot connect, 7 outcome unknown, 130 interrupted.")]
+Exit codes: 0 all stored or duplicates, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown, 130 interrupted.")]
 pub(crate) struct Args {
     /// [@topic] and the messages. Each argument is a message
     #[arg(value_name = "PAYLOAD")]
@@ -79,11 +78,11 @@ pub(crate) struct Args {
     #[arg(long)]
     raw: bool,
     /// How safe a message must be before the broker replies
-    #[arg(long, value_enum, default_value_t = LevelArg::Durable, ignore_case = true)]
+    #[arg(long, value_enum, default_value_t = LevelArg::Default, ignore_case = true)]
     level: LevelArg,
-    /// Exit with 1 if a message was stored at a lower level than --level
-    #[arg(long)]
-    require_level: bool,
+    /// Has no effect: a level that is not reached is always an error
+    #[arg(long = "require-level", hide = true)]
+    _require_level: bool,
     /// The key of every message. It decides the partition
     #[arg(long)]
     key: Option<String>,
@@ -141,6 +140,8 @@ pub(crate) enum LevelArg {
     Durable,
     /// Forced to the disks of enough copies. Survives the loss of a disk. The broker needs --copy
     Replicated,
+    /// `replicated` if the broker has copies, and otherwise `durable`
+    Default,
 }
 
 impl LevelArg {
@@ -151,6 +152,7 @@ impl LevelArg {
             LevelArg::Written => Level::Written,
             LevelArg::Durable => Level::Durable,
             LevelArg::Replicated => Level::Replicated,
+            LevelArg::Default => Level::Default,
         }
     }
 }
@@ -210,7 +212,8 @@ fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, F
     let topic = topic.unwrap_or(DEFAULT_TOPIC);
     if let Source::Lines { producer: Some(producer), ref mut reader, .. } = source {
         lines.check_file(args, reader).map_err(|failure| lines.locate(failure, publisher.summary()))?;
-        let (searched, once) = StoredLines::search(publisher, topic, producer)?;
+        let (mut searched, mut once) = StoredLines::search(publisher, topic, producer)?;
+        once.await_level(searched.settled_client()?, level)?;
         (publisher, lines.once) = (searched, Some(once));
     }
     publisher.settled_client()?.enable_partitions();
@@ -270,7 +273,7 @@ fn conclude(args: &Args, report: &Report, failure: Option<Failure>) -> i32 {
     let code = exit_code("pub", failure.map_or(Ok(()), Err));
     match printed {
         _ if summary.unknown > 0 => exit::UNKNOWN,
-        _ if code == 0 && args.require_level && summary.below_level > 0 => exit::REFUSED,
+        _ if code == 0 && summary.below_level > 0 => exit::REFUSED,
         Err(failure) if code == 0 => exit_code("pub", Err(failure)),
         _ => code,
     }

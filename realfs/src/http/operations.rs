@@ -65,9 +65,9 @@ pub(super) async fn publish(call: PageCall) -> Result<Done, Refusal> {
     let nulls = Nulls { value: tombstone, ..Nulls::default() };
     call.actions().sign_in().await?;
     let mut request = Vec::new();
-    encode_publish_with_nulls(&mut request, Some(&topic), Level::Durable, &message, &nulls)?;
+    encode_publish_with_nulls(&mut request, Some(&topic), Level::Default, &message, &nulls)?;
     let refusal = |error: &Error| if error.is(Code::Halted) { Refusal::unknown() } else { Refusal::of(error) };
-    let stored = call.actions().publish(Level::Durable, request, refusal).await?;
+    let stored = call.actions().publish(Level::Default, request, refusal).await?;
     let (partition, offset) = (stored.position.partition, stored.position.offset);
     Ok(Done {
         answer: json!({ "partition": partition, "offset": offset, "level": stored.level.as_str() }),

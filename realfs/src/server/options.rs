@@ -3,7 +3,7 @@
 use super::advertised_listeners::AdvertisedListener;
 use super::report::LogFormat;
 use crate::http::Allowed;
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::config::{Config, XaddLevel};
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::settings::Setting;
 use std::path::PathBuf;
@@ -135,11 +135,8 @@ impl ProcessOptions {
     pub(super) fn validate(&self, config: &Config) -> Result<(), String> {
         config.validate()?;
         let has_copies = !self.copies.is_empty() || self.store.is_some() || self.from.is_some() || self.pair.is_some();
-        if config.xadd_replicated && !has_copies {
+        if config.xadd_level == XaddLevel::Replicated && !has_copies {
             return Err("xadd-level replicated needs copies; add one with --copy, or set it to durable".into());
-        }
-        if config.replicates_directly && self.pair.is_none() {
-            return Err("--replicate direct needs a pair; add --pair URL, or leave the setting out".into());
         }
         match config.topic_defaults.get(Setting::Visible) {
             Some(1) if !has_copies => Err("--visible must be durable if there are no copies (--copy)".into()),

@@ -26,13 +26,20 @@ pub(crate) trait Codec: Sync {
     fn decode(&self, sent: &OpenRequest, history: &History, received: &mut Vec<u8>) -> Option<DecodedReply>;
 }
 
-/// In a pair, an administrative change that is answered as done is replicated, though its reply names no level (P19).
-/// With direct replication so is everything that is answered as durable (P18).
-pub(super) fn with_implied_level(sent: &OpenRequest, history: &History, mut outcomes: Vec<Outcome>) -> Vec<Outcome> {
+/// Some replies promise replication, and name no level: those to administrative changes and to Redis's XACK (P18, P19).
+/// In a pair so does everything that is answered as durable.
+pub(super) fn with_implied_level(
+    protocol: Feature,
+    sent: &OpenRequest,
+    history: &History,
+    mut outcomes: Vec<Outcome>,
+) -> Vec<Outcome> {
     for (operation, outcome) in sent.call.operations.iter().zip(&mut outcomes) {
-        if let Outcome::Done { level, .. } = outcome
-            && history.is_in_pair
-            && (is_change(operation) || (history.is_direct && *level == Level::Durable && is_durable(operation)))
+        let Outcome::Done { level, .. } = outcome else { continue };
+        let confirms = matches!(operation, Operation::Log(_, LogOp::Queue(_, QueueOp::Confirm { .. })));
+        let names_no_level = is_change(operation) || (protocol == Feature::Redis && confirms);
+        if (names_no_level && history.replicates_unnamed())
+            || (history.replicates_durable() && *level == Level::Durable && is_durable(operation))
         {
             *level = Level::Replicated;
         }

@@ -47,7 +47,11 @@ impl Codec for Kafka {
     fn decode(&self, sent: &OpenRequest, history: &History, received: &mut Vec<u8>) -> Option<DecodedReply> {
         let (number, reply) = wire::take(received)?;
         let outcomes = outcomes(sent, history, &reply).filter(|_| number == sent.moment as u16 && !reply.is_null());
-        Some(outcomes.map(|it| super::codec::with_implied_level(sent, history, it)).ok_or_else(|| reply.to_string()))
+        Some(
+            outcomes
+                .map(|it| super::codec::with_implied_level(Feature::Kafka, sent, history, it))
+                .ok_or_else(|| reply.to_string()),
+        )
     }
 }
 

@@ -35,19 +35,19 @@ impl Codec for Line {
     }
 
     fn encode(&self, sent: &OpenRequest, history: &History) -> Vec<u8> {
-        let call = &sent.call;
+        let (call, level) = (&sent.call, level_word(sent, history));
         let operations = if call.is_for_topic { &call.operations[..1] } else { &call.operations[..] };
         let mut bytes = Vec::new();
         for operation in operations {
             match operation {
                 Operation::Log(log, LogOp::Publish { batch, by_key, .. }) => {
                     let name = if *by_key { history.topic_of(*log).name.clone() } else { history.address(*log) };
-                    bytes.extend(publish(&escape(&name), *batch, call.level, history));
+                    bytes.extend(publish(&escape(&name), *batch, level, history));
                 }
                 Operation::Log(log, op) => {
                     // A consumer of one partition has no position to name it by.
                     let names_topic = self.names_topics && (call.is_for_topic || !op.consumes());
-                    bytes.extend(on_log(&Address::of(*log, names_topic, history), op, call, history).bytes());
+                    bytes.extend(on_log(&Address::of(*log, names_topic, history), op, call, level, history).bytes());
                 }
                 Operation::Topic(topic, op) => {
                     let topic = &history.topics[*topic];
@@ -63,7 +63,7 @@ impl Codec for Line {
         if !call.is_transaction {
             return bytes;
         }
-        [format!("TX {} {}\n", call.level.as_str(), bytes.len()).as_bytes(), &bytes, b"\n"].concat()
+        [format!("TX {level} {}\n", bytes.len()).as_bytes(), &bytes, b"\n"].concat()
     }
 
     fn decode(&self, sent: &OpenRequest, history: &History, received: &mut Vec<u8>) -> Option<DecodedReply> {
@@ -76,8 +76,8 @@ impl Codec for Line {
         })?;
         let reply = text(received.drain(..length).as_slice());
         Some(
-            outcomes(sent, &reply, history.is_direct)
-                .map(|it| codec::with_implied_level(sent, history, it))
+            outcomes(sent, &reply, history)
+                .map(|it| codec::with_implied_level(Feature::Line, sent, history, it))
                 .ok_or(reply),
         )
     }
@@ -100,8 +100,8 @@ impl Address {
     }
 }
 
-fn publish(topic: &str, number: usize, level: Level, history: &History) -> Vec<u8> {
-    let (batch, level) = (&history.batches[number], level.as_str());
+fn publish(topic: &str, number: usize, level: &str, history: &History) -> Vec<u8> {
+    let batch = &history.batches[number];
     let id = match batch.id {
         Some(PublishId::Text) => format!(" id=batch-{number}"),
         Some(PublishId::Numbers { producer, sequence }) => format!(" id={producer}:{sequence}"),
@@ -136,9 +136,9 @@ fn attributes(content: &MessageContent) -> String {
     words
 }
 
-fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> String {
+fn on_log(address: &Address, op: &LogOp, call: &Call, level: &str, history: &History) -> String {
     let Address { topic, partition } = address;
-    let (group, wait_ms, level) = (Group::Ordered.name(), call.wait_ms, call.level.as_str());
+    let (group, wait_ms) = (Group::Ordered.name(), call.wait_ms);
     match op {
         LogOp::Read { from, max, .. } => format!("READ @{topic} {partition}{from} {max} {wait_ms} META"),
         LogOp::Fetch { max } => format!("FETCH @{topic} {group} {max} {wait_ms} META"),
@@ -217,9 +217,21 @@ fn on_topic(topic: &str, plan: TopicPlan, op: TopicOp) -> String {
     }
 }
 
-fn outcomes(sent: &OpenRequest, reply: &str, is_direct: bool) -> Option<Vec<Outcome>> {
+/// The word for the level of a request. Every other request leaves the choice to a broker that would choose the same.
+fn level_word(sent: &OpenRequest, history: &History) -> &'static str {
+    let is_default = sent.call.level == Level::Replicated && history.replicates_by_default;
+    if is_default && sent.moment.is_multiple_of(2) { "DEFAULT" } else { sent.call.level.as_str() }
+}
+
+fn outcomes(sent: &OpenRequest, reply: &str, history: &History) -> Option<Vec<Outcome>> {
     let words: Vec<&str> = reply.lines().next()?.split(' ').collect();
-    let level = words.iter().find_map(|word| Level::parse(word.as_bytes())).unwrap_or(Level::Durable);
+    let named = words.iter().find_map(|word| Level::parse(word.as_bytes()));
+    // A level that is not reached must be an error (P18).
+    if words[0] != "ERR" && named.is_some_and(|named| named < sent.call.level) {
+        return None;
+    }
+    let level = named.unwrap_or(Level::Durable);
+    let needs_copies = sent.call.level == Level::Replicated || history.is_in_pair;
     let numbered = |word: &&str| Some(Outcome::Done { level, value: Some(word.parse().ok()?) });
     let is_abort = matches!(sent.call.operations[0], Operation::Transaction(_));
     let on_queue =
@@ -229,10 +241,10 @@ fn outcomes(sent: &OpenRequest, reply: &str, is_direct: bool) -> Option<Vec<Outc
         ["ERR", "STARTING", ..] if is_abort => Outcome::Refused(Refusal::Loading),
         ["ERR", "NO_COPIES", ..] if is_abort => Outcome::Unknown(Refusal::TooFewCopies),
         ["ERR", "NO_COPIES", ..] if is_cancel => Outcome::Refused(Refusal::TooFewCopies),
-        ["ERR", "NO_COPIES", ..] if is_direct => {
+        ["ERR", "NO_COPIES", ..] if needs_copies => {
             return Some(vec![Outcome::Refused(Refusal::TooFewCopies); sent.call.operations.len()]);
         }
-        ["ERR", "NOT_REPLICATED", ..] if !is_abort && !is_direct && !codec::is_change(&sent.call.operations[0]) => {
+        ["ERR", "NOT_REPLICATED", ..] if !is_abort && !needs_copies && !codec::is_change(&sent.call.operations[0]) => {
             return None;
         }
         ["ERR", code, ..] => return codec::refused(sent, code),

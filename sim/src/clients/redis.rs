@@ -30,7 +30,7 @@ impl Codec for Redis {
     fn decode(&self, sent: &OpenRequest, history: &History, received: &mut Vec<u8>) -> Option<DecodedReply> {
         let count = if sent.call.is_transaction { sent.call.operations.len() + 2 } else { 1 };
         let replies = resp::take(received, count)?;
-        let outcomes = outcomes(sent, &replies).map(|it| codec::with_implied_level(sent, history, it));
+        let outcomes = outcomes(sent, &replies).map(|it| codec::with_implied_level(Feature::Redis, sent, history, it));
         Some(outcomes.ok_or_else(|| format!("{replies:?}")))
     }
 }

@@ -58,10 +58,10 @@ impl World {
             return fail("P22", format!("the primary can't replicate, and SERVEALONE is answered {reply:?}"));
         }
         self.history.count("primaries that serve alone");
-        self.history.is_direct = false;
+        self.history.is_alone = true;
         self.publish_durably()?;
         self.disconnect(LINE);
-        self.history.is_direct = true;
+        self.history.is_alone = false;
         Ok(())
     }
 }

@@ -33,6 +33,7 @@ mod direct;
 mod disks;
 mod effects;
 mod episodes;
+mod frozen;
 mod groups;
 mod havoc;
 mod limits;

@@ -43,7 +43,7 @@ impl World {
         self.wait(self.replacement_ms())?;
         let was_calm = std::mem::replace(&mut self.is_calm, true);
         self.history.count("pairs");
-        let is_direct = self.dice.percent_aside("direct replication", 50);
+        let is_direct = self.dice.percent_aside("direct replication", 75);
         self.restart_with(Some(PairState::new()), is_direct)?;
         let mut machine = self.new_machine();
         machine.pair = Some(PairState::new());
@@ -230,7 +230,7 @@ impl World {
     fn primary_is_cut_off(&mut self) -> Flow {
         self.partner().wire.is_cut = true;
         self.serve_without_store()?;
-        if self.history.is_direct && self.dice.percent_aside("it serves alone", 40) {
+        if self.dice.percent_aside("it serves alone", 40) {
             self.serve_alone()?;
         }
         self.standby_takes_over(QUICK_MS)
@@ -244,7 +244,7 @@ impl World {
     fn serve_without_store(&mut self) -> Flow {
         let condition = self.dice.pick("the store", &[Condition::Hangs, Condition::Fails]);
         self.machine.set_condition(self.machine.store_id(), condition);
-        self.process.is_hindered = true;
+        (self.process.is_hindered, self.history.process.has_missed_store) = (true, true);
         self.strike(Hazard::BrokenCopy, format_args!("the primary does not reach the store"));
         self.publish_durably()?;
         self.clients_act_in_scope("alone")
@@ -267,14 +267,19 @@ impl World {
     }
 
     fn primary_freezes(&mut self) -> Flow {
+        let has_worker = self.dice.percent_aside("a worker stays connected", 70);
+        let worker = if has_worker { self.connect_worker_with_ready_job()? } else { None };
         self.strike(Hazard::BrokenCopy, format_args!("the primary freezes"));
         self.disconnect_all();
-        self.partner().wire.is_cut = true;
+        self.partner().wire.cut_and_hold_next_message();
         let end_ns = self.now_ns() + QUICK_MS * MILLIS;
         while !self.has_successor() && self.now_ns() < end_ns {
             let next_ns = self.now_ns() + 10 * MILLIS;
             advance_to(&mut self.machine.now, next_ns);
             self.partner_keeps_up()?;
+        }
+        if let Some(worker) = worker.filter(|_| self.has_successor()) {
+            self.woken_primary_delivers_no_job(worker)?;
         }
         self.machines_change_places(0, false)
     }
@@ -350,6 +355,7 @@ impl World {
         self.crash(Hazard::Kill);
         self.copies.away = Some(self.machine.store_id());
         self.serve()?;
+        self.history.process.has_missed_store = true;
         transaction.into_iter().try_for_each(|number| self.ask_for_records(number))?;
         self.clients_act_in_scope("restarted")?;
         self.keeps_place_for(QUICK_MS, "the store fails for both")

@@ -9,7 +9,7 @@ use crate::feature::{Feature, Hazard};
 use crate::history::log::{RecordRule, Retention, Topic, TopicPlan};
 use crate::kafka::scram;
 use plimsoll_core::engine::access::Users;
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::config::{Config, XaddLevel};
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::settings::Setting;
 use std::collections::BTreeSet;
@@ -267,8 +267,12 @@ impl Plan {
         if dice.percent_aside("odd settings", 30) {
             draw_odd_settings(dice, &mut config);
         }
-        if self.has_copies() {
-            config.xadd_replicated = dice.percent_aside("replicated XADD", self.with(Feature::Redis, 30));
+        if self.has_copies() && !dice.percent_aside("the default levels", 75) {
+            config.defaults_to_safest = false;
+            config.topic_defaults.set(Setting::Visible, Some(0));
+            if dice.percent_aside("replicated XADD", self.with(Feature::Redis, 30)) {
+                config.xadd_level = XaddLevel::Replicated;
+            }
         }
         if self.has_store && dice.percent_aside("a store interval", 20) {
             config.store_interval_ms = dice.pick("store interval ms", &[1000, 30, 300]);

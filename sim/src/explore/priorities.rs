@@ -45,7 +45,7 @@ impl World {
                 let (priority, delay_ms) = (self.dice.below("priority", 3), self.dice.pick("delay", &[0, 0, DELAY_MS]));
                 let value = format!("{priority}-{round}-{number}");
                 let words = format!("{} priority={priority} delay={delay_ms}", value.len());
-                if self.command(worker, &format!("PUBN @{topic} DURABLE {words}\n{value}"))?.starts_with("OK ") {
+                if self.command(worker, &format!("PUBN @{topic} DEFAULT {words}\n{value}"))?.starts_with("OK ") {
                     jobs.insert(value, self.ready_after(delay_ms));
                 }
             }

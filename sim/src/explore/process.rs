@@ -244,7 +244,6 @@ impl World {
                     self.process.counted = field(&report, "copies").split_whitespace().map(From::from).collect()
                 }
                 "CLIENT_OVER_MEMORY" => self.process.evicts_clients = self.machine.config.memory_bytes > 0,
-                "PAIR_DIFFERS" => self.history.process.may_hold_direct |= field(&report, "setting") == "replicate",
                 "DEAD_LETTERS_WAIT" => self.process.letters_wait = true,
                 "LIMIT_REACHED" => {
                     self.history.process.has_named_limit = true;

@@ -7,7 +7,7 @@ use crate::history::timetable::PERIOD_MS;
 use plimsoll_core::engine::effect::ConnectionId;
 
 const EVERY_SECOND: &str = "cron=*%20*%20*%20*%20*%20*";
-const KEEPS_ALL: &str = "retain-ms=0 compact=no dedup-sequences=0";
+pub(super) const KEEPS_ALL: &str = "retain-ms=0 compact=no dedup-sequences=0";
 
 impl World {
     /// The schedule is set early, so that it meets many faults.

@@ -83,7 +83,7 @@ impl World {
         for value in ["first", "second"] {
             self.must_answer("P3", operator, &format!("PUB @own ACCEPTED {value}"), "OK")?;
         }
-        self.must_answer("P3", operator, "FORCE", "FORCED DURABLE")?;
+        self.must_answer("P3", operator, "FORCE DURABLE", "FORCED DURABLE")?;
         if LogImage::read("own", self.disk()).end < 2 {
             return fail("P3", "FORCE is answered, and the platter lacks a message");
         }

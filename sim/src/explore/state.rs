@@ -21,6 +21,7 @@ use crate::verdict::Stats;
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::config::XaddLevel;
 use plimsoll_core::engine::effect::{ConnectionId, CopyId};
 use plimsoll_core::engine::settings::Setting;
 use std::cell::RefCell;
@@ -261,7 +262,8 @@ impl World {
         let percent = if history.has_total_capacity { 0 } else { 15 };
         let has_schedule = dice.percent_aside("a schedule runs", percent);
         let has_priorities = dice.percent_aside("a topic has priorities", percent);
-        history.xadd_replicated = config.xadd_replicated;
+        history.xadd_replicated = config.xadd_level == XaddLevel::Replicated;
+        history.replicates_by_default = plan.has_copies() && config.defaults_to_safest;
         let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
         machine.workers.are_used = dice.percent_aside("other threads compute", 50);
         machine.mutant = mutant.and_then(Mutant::of_copies);

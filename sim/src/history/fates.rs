@@ -159,9 +159,7 @@ impl History {
 
     /// Whether this process may not know yet how far the readers of this log get.
     pub(crate) fn may_await_copies(&self, log: usize, before: Moment) -> bool {
-        let needs_copies = self.shows_only_replicated(log)
-            || self.process.may_hold_direct
-            || (self.has_store && self.has_transactions(log));
+        let needs_copies = self.shows_only_replicated(log) || (self.has_store && self.has_transactions(log));
         needs_copies && self.last_replicated(log, self.process.started..before).is_none()
     }
 

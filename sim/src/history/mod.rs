@@ -63,13 +63,16 @@ pub(crate) struct History {
     /// The logs that were assigned to a member of a share group, each since when. Its sessions can read these.
     pub(crate) attached: BTreeMap<(Queue, usize), Moment>,
     pub(crate) process: ProcessConditions,
-    /// The setting `--xadd-level`.
+    /// The setting `--xadd-level` is `replicated`.
     pub(crate) xadd_replicated: bool,
+    /// The broker has copies and the default levels: what names no level is replicated, and consumers get nothing else.
+    pub(crate) replicates_by_default: bool,
     /// Kafka's readers of committed messages, and all outcomes of transactions, wait for the store.
     pub(crate) has_store: bool,
-    /// Administrative changes are answered only when the store has them.
     pub(crate) is_in_pair: bool,
-    /// The pair has `--replicate direct`: what is answered as durable is replicated, and consumers get nothing else.
+    /// The operator has let the broker go on without its copies.
+    pub(crate) is_alone: bool,
+    /// The pair has `--replicate direct`, so the standby's relay log can stand in for the store.
     pub(crate) is_direct: bool,
     /// The shortest timeout that a queue of this name may have. New partitions copy it.
     pub(crate) timeouts_ms: BTreeMap<Queue, u64>,
@@ -121,8 +124,8 @@ pub(crate) struct ProcessConditions {
     pub(crate) had_io_error: bool,
     pub(crate) is_stopping: bool,
     pub(crate) has_named_limit: bool,
-    /// It may still hold `--replicate direct` from an earlier pair, whatever its own settings say.
-    pub(crate) may_hold_direct: bool,
+    /// A fault has kept the primary of a pair from its store, so it may not know whether it has a successor.
+    pub(crate) has_missed_store: bool,
     pub(crate) has_lost_replies: bool,
     /// One of them was for a move of an ordered group.
     pub(crate) has_lost_move: bool,
@@ -222,7 +225,17 @@ impl History {
 
     /// The level that a reply to XADD or EXEC stands for.
     pub(crate) fn xadd_level(&self) -> Level {
-        if self.xadd_replicated { Level::Replicated } else { Level::Durable }
+        if self.xadd_replicated || self.replicates_by_default { Level::Replicated } else { Level::Durable }
+    }
+
+    /// Whether what is answered as durable must be replicated too, as in a pair.
+    pub(crate) fn replicates_durable(&self) -> bool {
+        self.is_in_pair && !self.is_alone
+    }
+
+    /// Whether a request that names no level, such as an administrative change, must be replicated.
+    pub(crate) fn replicates_unnamed(&self) -> bool {
+        (self.is_in_pair || self.replicates_by_default) && !self.is_alone
     }
 
     /// A fault excuses something for the messages and requests that exist now.
@@ -292,7 +305,7 @@ impl History {
     }
 
     pub(crate) fn shows_only_replicated(&self, log: usize) -> bool {
-        self.is_direct || self.plan_of(log).shows_only_replicated
+        self.replicates_unnamed() || self.plan_of(log).shows_only_replicated
     }
 
     /// The topic that an operation is about.

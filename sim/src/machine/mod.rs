@@ -32,6 +32,7 @@ use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, Give
 use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, FileId, HaltKind, IoError, Outcome, Report};
 use plimsoll_core::engine::event::{Event, Now};
 use plimsoll_core::engine::recovery::Tool;
+use plimsoll_core::engine::settings::Setting;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -197,6 +198,14 @@ impl Machine {
     /// As [`Machine::new`], with every setting.
     pub fn with_config_v2(config: ConfigV2, needed: Needed, directories: usize, options: &Options) -> Machine {
         Machine::with_config(config.into(), needed, directories, options)
+    }
+
+    /// The same with `--default-level durable --visible durable`, for tests of what only the primary has.
+    #[must_use]
+    pub fn with_lowered_levels(mut self) -> Machine {
+        self.config.defaults_to_safest = false;
+        self.config.topic_defaults.set(Setting::Visible, Some(0));
+        self
     }
 
     pub(crate) fn with_config(config: Config, needed: Needed, directories: usize, options: &Options) -> Machine {

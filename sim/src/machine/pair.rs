@@ -192,6 +192,9 @@ pub(crate) struct SimLink {
     has_reached: Option<LinkEnd>,
     relay: RelayConnection,
     is_reset: bool,
+    /// The next message of the second machine waits in the socket of the first one, which is frozen.
+    holds_next: bool,
+    held: Option<Vec<u8>>,
 }
 
 impl SimLink {
@@ -199,6 +202,9 @@ impl SimLink {
     pub(crate) fn carry(&mut self, one: &mut Machine, other: &mut Machine) -> [bool; 2] {
         let mut received = [false; 2];
         if self.is_cut {
+            if let Some(message) = other.paired().outbox.take_if(|_| self.holds_next) {
+                (self.held, self.holds_next) = (Some(message), false);
+            }
             (self.connection, one.paired().outbox, other.paired().outbox) = (None, None, None);
             return received;
         }
@@ -212,6 +218,18 @@ impl SimLink {
         }
         self.relay.carry([one, other], self.connection, std::mem::take(&mut self.is_reset) || self.is_refused);
         received
+    }
+
+    /// The first machine of [`SimLink::carry`] freezes.
+    pub(crate) fn cut_and_hold_next_message(&mut self) {
+        (self.is_cut, self.holds_next, self.held) = (true, true, None);
+    }
+
+    /// The frozen machine wakes up, and reads its socket.
+    pub(crate) fn deliver_held_message(&mut self, woken: &mut Machine) {
+        if let Some(message) = self.held.take() {
+            woken.tell_link(LinkEvent::Received(message));
+        }
     }
 
     /// The connection ends, and has to be made again.

@@ -16,9 +16,9 @@ const WITHOUT_STORE_MS: u64 = 60_000;
 /// The standby sees a silence only at its polls, which come every 5 s while the primary answers.
 const POLLS_MS: u64 = 2_000;
 const SLOW_POLLS_MS: u64 = 15_000;
-/// With direct replication: the longest pause after a fault that the other way of replication makes up for, and the
-/// wait for a refusal if both fail.
+/// With direct replication: the longest pause after a fault that the other way of replication makes up for.
 const BYPASS_MS: u64 = 2_000;
+/// The wait for a refusal if nothing replicates.
 const REFUSAL_MS: u64 = 20_000;
 /// A takeover or a start takes at most so many requests to the store, and so many effects on the disk.
 const REQUESTS: u64 = 80;
@@ -45,13 +45,10 @@ impl Expectation {
             _ if hands_over_in_vain => NEVER_TAKEN_MS + POLLS_MS,
             _ => HEARD_MS + POLLS_MS,
         };
-        let silence_ms = match case.is_direct {
-            true if case.moment == Moment::Steady && site.now_ms() == struck.at_ms && is_bypassed(struck) => {
-                return Expectation { since_ms: site.now_ms(), pause_ms: BYPASS_MS };
-            }
-            true if struck.disables_store() => silence_ms + REFUSAL_MS,
-            _ => silence_ms,
-        };
+        if case.is_direct && case.moment == Moment::Steady && site.now_ms() == struck.at_ms && is_bypassed(struck) {
+            return Expectation { since_ms: site.now_ms(), pause_ms: BYPASS_MS };
+        }
+        let silence_ms = if struck.disables_store() { silence_ms + REFUSAL_MS } else { silence_ms };
         let work_ms = match (case.fault, case.place) {
             (Fault::Overload, Place::Store) => REQUESTS * SLOW_STORE_MS,
             (Fault::Overload, Place::Standby) => REQUESTS * STORE_DELAY_MS + EFFECTS * SLOW_DISK_MS,
@@ -116,12 +113,11 @@ fn service_during(site: &Site, struck: &ActiveFault) -> Service {
     // A disk that fills under a broker is no reason to leave that place, as it is none for a lone broker.
     let was_serving = site.starts.iter().rfind(|(at_ms, _)| *at_ms <= struck.at_ms + START_MS).map(|(_, index)| *index);
     match struck.case.fault {
-        _ if struck.disables_store() && struck.case.is_direct => {
+        _ if struck.disables_store() => {
             // No relay log can begin without the store.
-            let keeps_relay_log = struck.case.moment == Moment::Steady && !site.has_taken_step;
+            let keeps_relay_log = struck.case.is_direct && struck.case.moment == Moment::Steady && !site.has_taken_step;
             if keeps_relay_log { Service::Replicated } else { Service::Refusal }
         }
-        _ if struck.disables_store() => Service::Durable,
         Fault::FullDisk if struck.machine == was_serving || struck.case.place == Place::Primary => Service::DiskFull,
         _ => Service::Replicated,
     }

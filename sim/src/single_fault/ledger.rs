@@ -2,7 +2,7 @@
 
 use super::case::Fault;
 use super::faults::ActiveFault;
-use super::load::{Service, number_in};
+use super::load::number_in;
 use super::site::Site;
 use crate::promise::{Broken, Check, broken};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,12 +16,8 @@ pub(super) fn check(site: &mut Site, struck: &ActiveFault) -> Check {
     site.run_for(3_000);
     let Some(primary) = site.serving() else { return broken("P22", "nothing fails, and nobody serves") };
     let messages = read_all(site, primary)?;
-    let mut only_durable = 0;
-    for stored in site.load.stored.iter().filter(|stored| messages.get(&stored.offset) != Some(&stored.number)) {
-        if stored.service == Service::Replicated || struck.case.is_direct {
-            return broken("P18", format!("offset {} was answered {:?}, and is lost", stored.offset, stored.service));
-        }
-        only_durable += 1;
+    if let Some(lost) = site.load.stored.iter().find(|stored| messages.get(&stored.offset) != Some(&stored.number)) {
+        return broken("P18", format!("offset {} was answered {:?}, and is lost", lost.offset, lost.service));
     }
     let numbers: BTreeSet<&u64> = messages.values().collect();
     if numbers.len() < messages.len() {
@@ -31,12 +27,14 @@ pub(super) fn check(site: &mut Site, struck: &ActiveFault) -> Check {
     let set_aside = site.status(primary).map_or(0, |status| status.set_aside + status.partner_set_aside);
     // An image takes the place of the disk that had them.
     let has_lost_disk = struck.case.fault == Fault::OldImage && struck.machine.is_some();
-    if set_aside > missing || (set_aside < only_durable && !has_lost_disk) {
-        let truth = format!("{missing} are missing, of which {only_durable} were answered DURABLE");
-        return broken("P19", format!("the status says that {set_aside} messages are set aside, and {truth}"));
+    if set_aside > missing {
+        return broken(
+            "P19",
+            format!("the status says that {set_aside} messages are set aside, and {missing} are missing"),
+        );
     }
     // Of an image, nobody knows what it has answered.
-    if struck.case.is_direct && set_aside > 0 && !has_lost_disk {
+    if set_aside > 0 && !has_lost_disk {
         return broken("P19", format!("{set_aside} messages are set aside, and none of them was answered"));
     }
     if let Some((answered, value)) = site.load.undone {

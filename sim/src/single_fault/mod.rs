@@ -3,8 +3,7 @@
 //! Each [`Case`] runs two machines with a store as slow as S3, under load. Nothing is excused. It checks that
 //!
 //! - somebody serves within the time and at the level that docs/pair.md gives (`expectation.rs`),
-//! - nothing that was answered `REPLICATED`, and no answered change of a setting, is lost (`ledger.rs`),
-//! - with direct replication, the same holds for `DURABLE`, and nothing is set aside,
+//! - nothing that was answered `DURABLE`, and no answered change of a setting, is lost or set aside (`ledger.rs`),
 //! - the status is true: a standby is ready only if it can take over, and what is set aside is counted right.
 //!
 //! The seed chooses the exact instant, how long a killed process stays away, and what a power loss leaves.

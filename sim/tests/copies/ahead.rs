@@ -12,7 +12,7 @@ use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded};
 /// again after a restart, but the first disk was lost before a run began with it.
 fn taken_over(settings: &str, commit_log_bytes: u64) -> (Machine, ConnectionId) {
     let config = Config { threshold_divisor: 1024, commit_log_bytes, ..config() };
-    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let mut machine = super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX));
     let client = started(&mut machine);
     assert_eq!(machine.ask(client, &format!("CREATE @t {settings}\n")), "CREATED t\n");
     assert_eq!(machine.ask(client, "CREATE @u\n"), "CREATED u\n");
@@ -90,7 +90,7 @@ fn p18_a_takeover_fetches_a_topic_that_only_a_copy_has_which_did_not_count_yet()
 #[test]
 fn p18_a_takeover_fetches_a_journal_that_has_begun_anew_in_the_copy_that_is_ahead() {
     let config = Config { journal_bytes: 512, ..config() };
-    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let mut machine = super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX));
     let client = started(&mut machine);
     for request in ["CREATE @t\n", "OPEN @t q start\n", "PUB @t REPLICATED a\n"] {
         assert!(!machine.ask(client, request).starts_with("ERR"));
@@ -149,7 +149,7 @@ fn p16_a_takeover_fetches_no_dead_letter_whose_journal_it_cannot_fetch() {
     {
         for (commit_log_bytes, earlier_letters) in [(0, 0), (0, 1), (1 << 20, 0), (1 << 20, 1)] {
             let config = Config { commit_log_bytes, ..config() };
-            let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+            let mut machine = super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX));
             let client = started(&mut machine);
             ask(&mut machine, client, &format!("CREATE @t partitions={partitions}"));
             ask(&mut machine, client, &format!("OPEN @{log} q start max-deliveries=1"));
@@ -204,7 +204,7 @@ fn p16_an_earlier_primary_gives_no_dead_letter_of_a_job_that_is_served_again() {
 fn p6_a_takeover_fetches_no_journal_whose_dead_letters_it_cannot_fetch() {
     for commit_log_bytes in [0, 1 << 20] {
         let config = Config { commit_log_bytes, ..config() };
-        let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+        let mut machine = super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX));
         let client = started(&mut machine);
         for request in ["CREATE @t", "OPEN @t q start max-deliveries=1", "PUB @t REPLICATED early"] {
             ask(&mut machine, client, request);
@@ -231,7 +231,7 @@ fn p6_a_takeover_fetches_no_journal_whose_dead_letters_it_cannot_fetch() {
 /// The second directory hangs, and is never given up.
 fn hung_after_a_transaction(directories: usize) -> (Machine, ConnectionId) {
     let config = Config { copy_timeout_ms: 1 << 30, ..config() };
-    let mut machine = Machine::new(config, Needed::Majority, directories, &Options::new(&POSIX));
+    let mut machine = super::lowered(config, Needed::Majority, directories, &Options::new(&POSIX));
     let client = started(&mut machine);
     for request in ["CREATE @old", "TX REPLICATED 19\nPUB @old DURABLE a\n"] {
         ask(&mut machine, client, request);
@@ -245,7 +245,7 @@ fn p8_a_takeover_starts_although_the_copy_that_is_ahead_has_removed_what_its_com
     for (removal, expected) in [("PURGE @t end", "MSG 0 a\nEND 1\n"), ("DELETE @t", "ERR NO_TOPIC")] {
         for seed in 0..8 {
             let config = Config { copy_timeout_ms: 1 << 30, ..config() };
-            let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+            let mut machine = super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX));
             let client = started(&mut machine);
             ask(&mut machine, client, "CREATE @t");
             ask(&mut machine, client, "PUB @t REPLICATED a");
@@ -316,7 +316,7 @@ fn p21_a_copy_that_is_a_checkpoint_ahead_does_not_extend_a_new_topic_that_anothe
 /// Only the first and the third directory get `missed`. The first is lost, and the second gets `meanwhile` while the
 /// third is away. `behind`: how the second one has missed it.
 fn back_after_a_takeover(behind: Condition, missed: &[&str], meanwhile: &[&str]) -> (Machine, ConnectionId) {
-    let mut machine = Machine::new(config(), Needed::All, 3, &Options::new(&POSIX));
+    let mut machine = super::lowered(config(), Needed::All, 3, &Options::new(&POSIX));
     let client = started(&mut machine);
     ask(&mut machine, client, "CREATE @t partitions=2");
     set(&mut machine, 1, behind);
@@ -381,7 +381,7 @@ fn p16_a_takeover_fetches_no_dead_letter_if_only_its_own_commit_log_has_what_the
     const TRANSACTION: &str = "TX DURABLE 34\nPUB @t DURABLE c\nPUB @u DURABLE d\n";
     for seed in 0..12 {
         let config = Config { copy_timeout_ms: 1 << 30, commit_log_bytes: 1 << 20, ..config() };
-        let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+        let mut machine = super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX));
         let client = started(&mut machine);
         for request in
             ["CREATE @t", "CREATE @u", "OPEN @t q start max-deliveries=1", "PUB @t REPLICATED a", TRANSACTION]
@@ -408,7 +408,7 @@ fn p16_a_takeover_fetches_no_dead_letter_if_only_its_own_commit_log_has_what_the
 
 #[test]
 fn p21_a_takeover_fetches_the_new_group_of_a_transaction_from_a_copy_of_a_later_run() {
-    let mut machine = Machine::new(config(), Needed::All, 3, &Options::new(&POSIX));
+    let mut machine = super::lowered(config(), Needed::All, 3, &Options::new(&POSIX));
     let client = started(&mut machine);
     set(&mut machine, 1, Condition::Fails);
     for request in ["PUB DURABLE a", "FETCH g 1 0", "TX DURABLE 22\nPUB DURABLE b\nACK g 0\n"] {

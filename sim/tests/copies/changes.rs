@@ -1,9 +1,10 @@
-//! In a pair an administrative change takes effect at once, and is answered as done only when it is replicated (P19).
+//! With copies an administrative change takes effect at once, and is answered as done only when it is replicated (P19).
 
 use super::compressed::{send, step, wait_ms};
 use super::kafka_txn::call;
 use super::{started_with_store, with_store};
 use crate::kafka_client::request;
+use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::copies::{Condition, Ended, Machine, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay};
@@ -37,6 +38,14 @@ const CHANGES: [[&str; 4]; 17] = [
     ["KAFKADELETE first", "ERR NO_GROUP", "KAFKAGROUPS first", "NO_GROUP"],
 ];
 
+enum Setup {
+    Pair,
+    /// The store is a plain copy.
+    Defaults,
+    /// The same with `--default-level durable`.
+    Lowered,
+}
+
 struct Site {
     store: Rc<RefCell<Store>>,
     machine: Machine,
@@ -45,11 +54,17 @@ struct Site {
 
 impl Site {
     /// The store has something for each change to change.
-    fn new(is_in_pair: bool) -> Site {
+    fn new(setup: Setup) -> Site {
         let store = Store::new(&Options::new(&POSIX));
         let mut machine = with_store(&store, 1);
-        if is_in_pair {
-            machine.give_pair_flag();
+        match setup {
+            Setup::Pair => machine.give_pair_flag(),
+            Setup::Lowered => {}
+            Setup::Defaults => {
+                let reach = machine.store.take();
+                machine = Machine::new(super::config(), Needed::Majority, 1, &Options::new(&POSIX));
+                machine.store = reach;
+            }
         }
         let client = started_with_store(&mut machine);
         let mut site = Site { store, machine, client };
@@ -133,7 +148,7 @@ impl Site {
 #[test]
 fn p19_a_change_that_is_answered_survives_a_takeover_at_that_moment() {
     for change in CHANGES {
-        let mut site = Site::new(true);
+        let mut site = Site::new(Setup::Pair);
         let before = site.ask(change[2]);
         assert!(!before.contains(change[3]), "before {}: {before}", change[0]);
         site.all_succeed(&[change[0]]);
@@ -145,7 +160,7 @@ fn p19_a_change_that_is_answered_survives_a_takeover_at_that_moment() {
 #[test]
 fn p19_without_the_store_a_change_takes_effect_and_is_not_answered_as_done_until_the_store_is_back() {
     for condition in [Condition::Fails, Condition::Hangs] {
-        let mut site = Site::new(true);
+        let mut site = Site::new(Setup::Pair);
         site.set_store(condition);
         for change in CHANGES {
             for _attempt in 0..2 {
@@ -166,7 +181,7 @@ fn p19_without_the_store_a_change_takes_effect_and_is_not_answered_as_done_until
 
 #[test]
 fn p19_a_repetition_after_a_restart_without_the_store_is_not_answered_as_done() {
-    let mut site = Site::new(true);
+    let mut site = Site::new(Setup::Pair);
     site.set_store(Condition::Fails);
     assert!(site.ask("DELETE @gone").starts_with("ERR NOT_REPLICATED "));
     site.machine.kill(&mut Replay::default());
@@ -181,25 +196,25 @@ fn p19_a_repetition_after_a_restart_without_the_store_is_not_answered_as_done() 
 
 #[test]
 fn p14_the_changes_of_a_pipeline_take_effect_at_once_and_wait_together() {
-    let mut site = Site::new(true);
+    let mut site = Site::new(Setup::Pair);
     site.set_store(Condition::Fails);
     let (pipeline, watcher) = (site.client, site.machine.connect());
     let replies = site.waiting_once(|site| {
         let requests: String = CHANGES.iter().map(|[change, ..]| format!("{change}\nPING\n")).collect();
-        site.machine.send(pipeline, &(requests + "PUB DURABLE last\n"));
+        site.machine.send(pipeline, &(requests + "PUB WRITTEN last\n"));
         wait_ms(&mut site.machine, 500);
         site.client = watcher;
         CHANGES.into_iter().for_each(|change| site.assert_has(change));
         site.client = pipeline;
-        site.take_until("OK 0 DURABLE\n")
+        site.take_until("OK 0 WRITTEN\n")
     });
     let words = replies.lines().map(|line| if line.starts_with("ERR NOT_REPLICATED ") { "not" } else { line });
-    assert_eq!(Vec::from_iter(words), [["not", "PONG"].repeat(CHANGES.len()), vec!["OK 0 DURABLE"]].concat());
+    assert_eq!(Vec::from_iter(words), [["not", "PONG"].repeat(CHANGES.len()), vec!["OK 0 WRITTEN"]].concat());
 }
 
 #[test]
-fn p11_producers_workers_and_refusals_do_not_wait_for_the_store() {
-    let mut site = Site::new(true);
+fn p11_with_a_lowered_default_producers_workers_and_refusals_do_not_wait_for_the_store() {
+    let mut site = Site::new(Setup::Lowered);
     site.set_store(Condition::Fails);
     let begun_ms = site.now_ms();
     site.all_succeed(&["CREATE @new partitions=2", "OPEN @new q start lease-ms=999", "OPEN @t q start lease-ms=999"]);
@@ -214,8 +229,18 @@ fn p11_producers_workers_and_refusals_do_not_wait_for_the_store() {
 }
 
 #[test]
-fn outside_a_pair_no_change_waits_for_the_store() {
-    let mut site = Site::new(false);
+fn p18_outside_a_pair_a_change_waits_for_the_copies_too() {
+    let mut site = Site::new(Setup::Defaults);
+    site.set_store(Condition::Fails);
+    for change in CHANGES {
+        let reply = site.waiting_once(|site| site.ask(change[0]));
+        assert!(reply.starts_with("ERR NOT_REPLICATED "), "{}: {reply}", change[0]);
+    }
+}
+
+#[test]
+fn with_a_lowered_default_no_change_waits_for_the_store() {
+    let mut site = Site::new(Setup::Lowered);
     site.set_store(Condition::Fails);
     let begun_ms = site.now_ms();
     // The commits of Kafka's groups wait for any copies.
@@ -228,7 +253,7 @@ fn outside_a_pair_no_change_waits_for_the_store() {
 #[test]
 fn p14_a_stop_answers_the_changes_that_wait() {
     for (condition, answer) in [(Condition::Works, "DELETED gone\n"), (Condition::Fails, "ERR NOT_REPLICATED ")] {
-        let mut site = Site::new(true);
+        let mut site = Site::new(Setup::Pair);
         site.set_store(Condition::Hangs);
         site.machine.send(site.client, "DELETE @gone\n");
         wait_ms(&mut site.machine, 100);
@@ -244,7 +269,7 @@ fn p14_a_stop_answers_the_changes_that_wait() {
 
 #[test]
 fn p19_a_change_that_waits_when_another_machine_takes_over_is_not_answered_as_done() {
-    let mut site = Site::new(true);
+    let mut site = Site::new(Setup::Pair);
     site.set_store(Condition::Hangs);
     site.machine.send(site.client, "DELETE @gone\n");
     wait_ms(&mut site.machine, 100);
@@ -276,7 +301,7 @@ fn p19_the_changes_of_redis_wait_too() {
         ("XGROUP SETID t q $", "+OK\r\n"),
         ("XGROUP DESTROY t old", ":0\r\n"),
     ];
-    let mut site = Site::new(true);
+    let mut site = Site::new(Setup::Pair);
     site.client = site.machine.connect();
     site.set_store(Condition::Fails);
     for (change, _) in changes.repeat(2) {
@@ -333,7 +358,7 @@ fn p19_the_changes_of_kafka_get_an_error_that_clients_repeat_and_other_errors_st
         ("AlterShareGroupOffsets", json!({"group": "q", "topics": resets}), &[AWAY; 3], &[0; 3]),
         ("DeleteShareGroupOffsets", json!({"group": "old", "topics": [{"name": "wide"}]}), &[AWAY; 2], &[0, MISSING]),
     ];
-    let mut site = Site::new(true);
+    let mut site = Site::new(Setup::Defaults);
     site.all_succeed(&["KAFKARESET @hopeless third 1"]);
     for (group, topic) in [("q", "wide"), ("old", "wide"), ("old", "t")] {
         let topics = json!([{"name": topic, "partitions": [{"index": 0, "offset": 0}]}]);
@@ -357,7 +382,7 @@ fn p19_the_changes_of_kafka_get_an_error_that_clients_repeat_and_other_errors_st
 
 #[test]
 fn p14_the_responses_of_kafka_stay_in_order_behind_a_change_that_waits() {
-    let mut site = Site::new(true);
+    let mut site = Site::new(Setup::Pair);
     site.set_store(Condition::Fails);
     let deletion = request("DeleteTopics", &json!({"topics": [{"name": "gone"}], "names": ["gone"]}));
     let client = send(&mut site.machine, &[deletion, request("ListGroups", &json!({}))].concat());

@@ -230,7 +230,7 @@ fn a_copy_that_hangs_is_given_up_and_gets_the_feature_when_it_is_back() {
 #[test]
 fn p11_a_disk_that_is_too_full_for_the_feature_stores_the_batch_plain() {
     let config = Config { space_ahead: 1 << 16, segment_bytes: 1 << 16, ..config() };
-    let (mut machine, _) = with_topic(Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX)));
+    let (mut machine, _) = with_topic(super::lowered(config, Needed::Majority, 1, &Options::new(&POSIX)));
     append(&mut machine, &records::batch(ANYBODY, &letters("p")));
     let disk = &mut machine.directories[0].disk;
     disk.set_capacity(Some(disk.used_bytes()));
@@ -321,7 +321,7 @@ fn p6_a_power_loss_at_every_step_of_compaction_loses_no_value_and_brings_none_ba
     for effects in 0.. {
         // With these thresholds a pass reads and writes one frame at a time, and has room for few keys.
         let config = Config { threshold_divisor: if effects % 2 == 0 { 1 } else { 1 << 14 }, ..config() };
-        let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX)));
+        let (mut machine, client) = with_topic(super::lowered(config, Needed::Majority, 1, &Options::new(&POSIX)));
         for keys in ["abcd", "e", "Afc"] {
             append(&mut machine, &batch(keys));
         }
@@ -393,7 +393,7 @@ fn p6_packing_and_merging_copy_the_batches_that_are_needed_through_power_losses(
 #[test]
 fn p7_frames_after_a_damaged_batch_of_very_many_records_are_evidence_and_survive_an_interrupted_repair() {
     let config = Config { segment_bytes: 1 << 16, ..config() };
-    let (mut machine, _) = with_topic(Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX)));
+    let (mut machine, _) = with_topic(super::lowered(config, Needed::Majority, 1, &Options::new(&POSIX)));
     let dense = records::compressed(ANYBODY, GZIP, &vec![Record { time: 1, ..Record::default() }; 2000]);
     assert!(dense.len() < 3 * 2000, "plain messages take more");
     let empty = machine.content_of(PRIMARY);
@@ -534,7 +534,7 @@ fn p20_a_batch_with_gaps_is_healed_as_it_was() {
 #[test]
 fn p20_a_directory_that_was_behind_loses_the_value_before_it_fetches_the_gap_of_its_tombstone() {
     let config = Config { copy_timeout_ms: 1 << 30, ..config() };
-    let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)));
+    let (mut machine, client) = with_topic(super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX)));
     assert_eq!(machine.ask(client, "ALTER @c compact=yes tombstone-ms=0\n"), "ALTERED c\n");
     for keys in ["aabcd", "eBfDg"] {
         append(&mut machine, &batch(keys));
@@ -558,7 +558,7 @@ fn p20_a_repair_takes_the_usable_parts_of_a_batch_from_the_commit_log() {
     for (later, kept) in [("b", "a-c-e"), ("B", "--")] {
         for codec in [NONE, LZ4] {
             let config = Config { segment_bytes: 4096, ..config() };
-            let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX)));
+            let (mut machine, client) = with_topic(super::lowered(config, Needed::Majority, 1, &Options::new(&POSIX)));
             let transaction = "TX DURABLE 28\nPUB DURABLE a\nPUB DURABLE b\n\n";
             // The first compressed batch waits for its feature.
             let body = at(("default", 0), json!({"records": wire::from_bytes(&batch("a"))}));

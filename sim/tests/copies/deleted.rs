@@ -180,7 +180,7 @@ fn p20_a_tombstone_outlives_a_value_that_healing_has_fetched() {
 #[test]
 fn p20_a_directory_that_was_behind_loses_the_value_before_it_fetches_the_run_of_its_tombstone() {
     let mut machine =
-        Machine::new(Config { copy_timeout_ms: 1 << 30, ..config() }, Needed::Majority, 3, &Options::new(&POSIX));
+        super::lowered(Config { copy_timeout_ms: 1 << 30, ..config() }, Needed::Majority, 3, &Options::new(&POSIX));
     let client = started(&mut machine);
     assert_eq!(machine.ask(client, "CREATE @c\n"), "CREATED c\n");
     fill(&mut machine, client, VALUES);

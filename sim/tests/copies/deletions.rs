@@ -67,7 +67,7 @@ fn content(machine: &mut Machine, client: ConnectionId) -> Vec<String> {
 /// Also returns what it had.
 fn lost_after(requests: &[&[&str]], commit_log_bytes: u64) -> (Machine, Vec<String>) {
     let config = Config { copy_timeout_ms: 1 << 30, commit_log_bytes, ..config() };
-    let mut machine = Machine::new(config, Needed::Majority, requests.len() + 2, &Options::new(&POSIX));
+    let mut machine = super::lowered(config, Needed::Majority, requests.len() + 2, &Options::new(&POSIX));
     let client = started(&mut machine);
     for request in [
         "CREATE @t partitions=2",
@@ -174,7 +174,7 @@ fn p16_a_deleted_dead_letter_is_not_published_again_after_a_power_loss() {
 fn p11_dead_letters_can_be_deleted_while_the_disk_has_no_room_for_their_journal() {
     for space_ahead in [0, 512] {
         let config = Config { space_ahead, segment_bytes: 1 << 20, ..config() };
-        let mut machine = Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX));
+        let mut machine = super::lowered(config, Needed::Majority, 1, &Options::new(&POSIX));
         machine.start();
         assert!(machine.run_until(Machine::is_ready));
         let client = machine.connect();

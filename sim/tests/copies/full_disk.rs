@@ -66,7 +66,7 @@ fn p11_a_message_that_nobody_knows_as_durable_does_not_block_the_start_and_is_ke
 fn p11_a_start_on_a_full_disk_frees_the_space_of_an_interrupted_deletion() {
     for (request, leftover) in [("DELETE @t\n", "topics/t.tmp"), ("DELETE @t q\n", "topics/t/queues/q.tmp")] {
         let config = Config { ballast_bytes: 32 << 10, ..config() };
-        let mut machine = Machine::new(config, Needed::Majority, 2, &Options::new(&POSIX));
+        let mut machine = super::lowered(config, Needed::Majority, 2, &Options::new(&POSIX));
         let client = started(&mut machine);
         for request in ["CREATE @t\n", "OPEN @t q start\n", "PUB @t REPLICATED order\n"] {
             assert!(!machine.ask(client, request).starts_with("ERR"));

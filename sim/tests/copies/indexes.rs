@@ -16,7 +16,7 @@ fn p18_an_index_that_only_one_side_has_does_not_make_a_copy_fail() {
         for (directories, lacking) in [(2, 0), (2, 1), (1, 0), (1, 1)] {
             let config = Config { index_stride_bytes: 150, index_bytes: 0, recent_bytes: 0, ..config() };
             let options = Options::new(&POSIX);
-            let mut machine = Machine::new(config, Needed::Majority, directories, &options);
+            let mut machine = super::lowered(config, Needed::Majority, directories, &options);
             machine.store = (directories == 1).then(|| Reach::new(&Store::new(&options), Seeded::new(0, 0)));
             let client = if directories == 1 { started_with_store(&mut machine) } else { started(&mut machine) };
             machine.ask(client, "CREATE @t\n");
@@ -41,7 +41,7 @@ fn p18_an_index_that_only_one_side_has_does_not_make_a_copy_fail() {
 #[test]
 fn p18_a_copy_removes_a_file_that_the_primary_had_lost_before_its_removal() {
     const GROUP: &str = "topics/t/groups/g.offset";
-    let mut machine = Machine::new(config(), Needed::Majority, 2, &Options::new(&POSIX));
+    let mut machine = super::lowered(config(), Needed::Majority, 2, &Options::new(&POSIX));
     let client = started(&mut machine);
     machine.ask(client, "CREATE @t\n");
     machine.ask(client, "SEEK @t g 0\n");

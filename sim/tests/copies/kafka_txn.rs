@@ -193,7 +193,7 @@ fn p24_records_from_before_a_compaction_are_healed_as_their_markers_say() {
 
 /// Copy 1 has the records of both transactions. The others have compacted them and their markers.
 fn with_copy_without_markers(config: Config) -> (Machine, ConnectionId) {
-    let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)));
+    let (mut machine, client) = with_topic(super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX)));
     let producers = begin_two(&mut machine, client);
     leave_copy_behind(&mut machine, client, Condition::Fails);
     end_two(&mut machine, client, &producers);
@@ -276,7 +276,7 @@ fn p24_an_index_that_was_built_after_a_compaction_commits_no_aborted_records() {
 #[test]
 fn p24_healing_deletes_no_value_for_an_aborted_tombstone() {
     let config = Config { segment_bytes: 1024, ..config() };
-    let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)));
+    let (mut machine, client) = with_topic(super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX)));
     let mut producer = init(&mut machine, "p");
     // One run will stand for both tombstones.
     for transactions in [&[("ab", COMMIT)][..], &[("A", ABORT), ("B", COMMIT)][..]] {
@@ -297,7 +297,7 @@ fn p24_healing_deletes_no_value_for_an_aborted_tombstone() {
 fn p24_healing_finds_more_markers_than_it_can_remember() {
     // The search remembers two.
     let config = Config { segment_bytes: 1024, threshold_divisor: 1 << 13, ..config() };
-    let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)));
+    let (mut machine, client) = with_topic(super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX)));
     let mut producers = Vec::new();
     for (key, outcome) in [("a", COMMIT), ("b", ABORT), ("c", COMMIT), ("d", ABORT), ("e", COMMIT)] {
         let mut producer = init(&mut machine, key);
@@ -319,7 +319,7 @@ fn p24_healing_finds_more_markers_than_it_can_remember() {
 #[test]
 fn p24_a_directory_that_was_behind_settles_its_records_before_it_fetches_the_run_of_their_markers() {
     let config = Config { copy_timeout_ms: 1 << 30, ..config() };
-    let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)));
+    let (mut machine, client) = with_topic(super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX)));
     let [commits, aborts] = begin_two(&mut machine, client);
     leave_copy_behind(&mut machine, client, Condition::Hangs);
     // The responses wait for the copy that hangs.
@@ -400,7 +400,7 @@ fn allow_gaps(machine: &mut Machine, client: ConnectionId) {
 /// The earlier primary has committed and compacted what its successor has aborted. The successor loses this segment.
 fn repair_with_earlier_primary(segment: &str, base: u64) {
     let config = Config { copy_timeout_ms: 1 << 30, ..config() };
-    let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)));
+    let (mut machine, client) = with_topic(super::lowered(config, Needed::Majority, 3, &Options::new(&POSIX)));
     let producers = begin_two(&mut machine, client);
     allow_gaps(&mut machine, client);
     leave_copy_behind(&mut machine, client, Condition::Hangs);

@@ -147,7 +147,7 @@ fn p20_a_copy_that_has_missed_more_removals_than_the_history_keeps_brings_none_b
 fn p8_a_group_is_deleted_on_a_full_disk_only_with_its_record() {
     for free_bytes in [0, 64, 512] {
         let config = Config { ballast_bytes: 8192, ..config() };
-        let mut machine = Machine::new(config, Needed::Majority, 2, &Options::new(&POSIX));
+        let mut machine = super::lowered(config, Needed::Majority, 2, &Options::new(&POSIX));
         let client = started(&mut machine);
         machine.ask(client, "SEEK g 0\n");
         machine.kill(&mut Replay::default());

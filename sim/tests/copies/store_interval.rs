@@ -12,7 +12,7 @@ const MS: u64 = 1_000_000;
 fn serving(interval_ms: u64) -> (Machine, ConnectionId) {
     let (mut config, options) = (ConfigV2::from(config()), Options::new(&POSIX));
     (config.store_interval_ms, config.segment_bytes) = (interval_ms, 1 << 30);
-    let mut machine = Machine::with_config_v2(config, Needed::Majority, 1, &options);
+    let mut machine = Machine::with_config_v2(config, Needed::Majority, 1, &options).with_lowered_levels();
     machine.store = Some(Reach::new(&Store::new(&options), Seeded::new(0, 0)));
     let client = started_with_store(&mut machine);
     machine.run_until(|machine| machine.runnable().is_empty());

@@ -1,8 +1,7 @@
-//! With `--xadd-level replicated`, a reply to XADD or EXEC says that the copies have the messages (P18).
+//! With copies, a reply to XADD or EXEC says that the copies have the messages (P18).
 
 use super::compressed::wait_ms;
 use super::{complete, config, set, started};
-use plimsoll_core::config::ConfigV2;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Machine};
@@ -18,9 +17,7 @@ const ADDS: [&str; 4] = [
 
 /// A broker with one copy, and a Redis client that has added the entry `0-1`.
 fn with_client() -> (Machine, ConnectionId) {
-    let mut config = ConfigV2::from(config());
-    config.xadd_replicated = true;
-    let mut machine = Machine::with_config_v2(config, Needed::Majority, 2, &Options::new(&POSIX));
+    let mut machine = Machine::new(config(), Needed::Majority, 2, &Options::new(&POSIX));
     let client = started(&mut machine);
     assert_eq!(machine.ask(client, "XADD default * value first\r\n"), "$3\r\n0-1\r\n");
     (machine, client)
@@ -70,7 +67,8 @@ fn p18_an_entry_that_the_copy_misses_gets_an_error_and_later_ones_are_not_stored
         machine.send(client, add);
         let reply = replies_after(&mut machine, client, 10);
         assert!(reply.starts_with('-') && reply.contains("NO_COPIES there are too few copies"), "{add}: {reply}");
-        assert_eq!(length(&mut machine), ":2\r\n", "{add}");
+        let operator = machine.connect();
+        assert!(machine.ask(operator, "STATUS\n").contains(" next=2 "), "{add}");
     }
 }
 
@@ -99,5 +97,5 @@ fn a_pipeline_waits_only_once_for_a_copy_that_stays_away() {
     wait_ms(&mut machine, 10);
     machine.send(client, &ADDS[0].repeat(50));
     assert_eq!(replies_after(&mut machine, client, 10_100).matches("-NO_COPIES ").count(), 50);
-    assert_eq!(machine.ask(other, "PUB REPLICATED c\n"), "OK 2 DURABLE\n", "its reply can name the level");
+    assert!(machine.ask(other, "PUB DEFAULT c\n").starts_with("ERR NO_COPIES "));
 }

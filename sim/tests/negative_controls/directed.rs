@@ -2,7 +2,7 @@
 
 use crate::queues;
 use plimsoll_core::access::Users;
-use plimsoll_core::config::{Config, ConfigV2};
+use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
 use plimsoll_core::planted::Planted;
@@ -281,9 +281,8 @@ fn a_former_primary_fences_the_members_of_its_successor(planted: Option<Planted>
 }
 
 fn an_entry_that_no_copy_has_gets_no_id(planted: Option<Planted>) -> bool {
-    let mut config = ConfigV2::from(Config { planted, ballast_bytes: 0, ..Config::default() });
-    config.xadd_replicated = true;
-    let mut machine = Machine::with_config_v2(config, Needed::Majority, 2, &Options::new(&POSIX));
+    let config = Config { planted, ballast_bytes: 0, ..Config::default() };
+    let mut machine = Machine::new(config, Needed::Majority, 2, &Options::new(&POSIX));
     assert!(starts(&mut machine));
     let client = machine.connect();
     assert_eq!(machine.ask(client, "XADD default * value a\r\n"), "$3\r\n0-1\r\n");

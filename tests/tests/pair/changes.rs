@@ -72,7 +72,7 @@ fn assert_none_is_answered_as_done(site: &Site) {
 
 #[test]
 fn p19_a_change_is_answered_as_done_only_when_a_takeover_keeps_it() {
-    let site = Site::new();
+    let site = Site::through_store();
     let [old, mut new] = site.start();
     let mut connection = Connection::open(old.address());
     let mut requests = Vec::from(["kept", "gone", "by-http", "by-redis"].map(|topic| format!("CREATE @{topic}")));
@@ -109,7 +109,7 @@ fn p19_a_change_is_answered_as_done_only_when_a_takeover_keeps_it() {
 
 #[test]
 fn p19_a_redrive_that_was_not_replicated_can_be_repeated_and_brings_no_job_back_twice() {
-    let site = Site::new();
+    let site = Site::through_store();
     let [primary, _standby] = site.start();
     let mut connection = Connection::open(primary.address());
     for request in ["CREATE @jobs", "OPEN @jobs q start", "PUB @jobs REPLICATED a"] {

@@ -1,4 +1,4 @@
-//! `--replicate direct`: what is answered as durable survives the loss of any one of primary, standby and store (P18).
+//! Direct replication: what is answered as durable survives the loss of any one of primary, standby and store (P18).
 
 use super::Site;
 use crate::export::run;
@@ -12,7 +12,7 @@ const JSON: [(&str, &str); 1] = [("Content-Type", "application/json")];
 const DIRECT: &str = "DURABLE survives the loss of any one of primary, standby and store";
 
 fn start() -> (Site, [Broker; 2]) {
-    let site = Site { flags: &["--replicate", "direct", "--replicated-wait", "3s"], ..Site::new() };
+    let site = Site { flags: &["--replicated-wait", "3s"], ..Site::new() };
     let brokers = site.start();
     (0..2).for_each(|machine| site.wait_for_status(machine, DIRECT));
     (site, brokers)

@@ -1,12 +1,12 @@
 //! Administrative changes: new settings, deletions, purges, and what moves, pauses or cancels the work of consumers.
 //!
-//! In a pair such a change takes effect at once, so a removal frees space without the store (P11). But a takeover
-//! undoes it until the store has it, so its reply waits for that (P19). `session/replies/changes.rs` holds the reply.
+//! Such a change takes effect at once, so a removal frees space without the copies (P11). But a takeover or a lost disk
+//! undoes it until they have it, so its reply waits for that (P18, P19). `session/replies/changes.rs` holds the reply.
 //!
 //! A command is a change if its row says so. A script is one if it calls [`Client::tells_of_change`], also if it has
 //! found nothing to do. Its reply waits once, after all its steps.
 //!
-//! These are no changes, although with direct replication their replies wait too, except for the trimming:
+//! These are no changes, although in a pair their replies wait too, except for the trimming:
 //!
 //! - Creating a topic or a work queue, and the trimming of an `XADD`. Producers and workers do that as they go.
 //! - What a consumer says of its own messages, such as `ACK`, `CONFIRM`, `ABORT` and `REJECT`, and `STEAL`. If a
@@ -27,7 +27,7 @@ pub(crate) enum UnreplicatedReply {
 }
 
 pub(crate) const NOT_REPLICATED: &str = "the request has taken effect on the primary, but that is not replicated, so a \
-                                         takeover can undo it; repeat it when the store is back";
+                                         takeover or a lost disk can undo it; repeat it when the copies are back";
 
 pub(crate) fn not_replicated() -> RequestError {
     RequestError::new(ErrorKind::NotReplicated, NOT_REPLICATED)

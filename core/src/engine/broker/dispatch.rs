@@ -108,7 +108,7 @@ impl Broker {
 
             Notice::AwaitCopies => replication.iter_mut().for_each(|replication| replication.hurry()),
             Notice::Replicate(reply) => replication.as_mut().expect("the level was checked").hold(cx, reply),
-            Notice::PairMode => self.pair_mode_changed(),
+            Notice::LevelsChanged => self.levels_changed(),
             Notice::CopyFailed(copy, error) => {
                 replication.iter_mut().for_each(|it| it.failed(cx, partitions, copy, &error));
             }

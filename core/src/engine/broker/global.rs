@@ -38,6 +38,7 @@ impl Broker {
             }
             BrokerCommand::Snapshot { end } => maintenance.snapshot(cx, partitions, op, *end),
             BrokerCommand::Force { level } => Ok(self.force(op, *level)),
+            BrokerCommand::ForceOwnDisk => Ok(self.await_unforced(op).unwrap_or(Outcome::Done(Reply::Done))),
             BrokerCommand::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
             BrokerCommand::Await { awaited, wait_ms, is_poll } => self.await_any(op, awaited, *wait_ms, *is_poll),
             BrokerCommand::AwaitChange { watcher, wait_ms } => {
@@ -102,16 +103,21 @@ impl Broker {
     /// FORCE: answers when everything that the connection has published has reached a level. So a client can publish
     /// quickly at a lower level, and wait once.
     fn force(&mut self, op: &Operation, level: Level) -> Outcome {
+        if let Some(wait) = self.await_unforced(op) {
+            return wait;
+        }
+        self.cx.answer_at(Some(level), ReplyAt::forced(op.id));
+        Outcome::Pending
+    }
+
+    /// `None`: everything that the connection has published is durable.
+    fn await_unforced(&mut self, op: &Operation) -> Option<Outcome> {
         let unforced = &mut op.caller.usage().unforced;
         unforced.retain(|id, end| {
             let log = self.partitions.get(*id).map(|partition| partition.log()).filter(|log| log.durable() < *end);
             log.inspect(|log| log.want_durable(&mut self.cx, *end - 1)).is_some()
         });
-        if let Some(id) = unforced.keys().next() {
-            return Outcome::wait([WakeCondition::Durable(*id)]);
-        }
-        self.cx.answer_at(Some(level), ReplyAt::forced(op.id));
-        Outcome::Pending
+        unforced.keys().next().map(|id| Outcome::wait([WakeCondition::Durable(*id)]))
     }
 
     /// Goes on with a list. If its turn ends, a task brings it back after the others have had theirs.

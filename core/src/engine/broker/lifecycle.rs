@@ -5,9 +5,9 @@ use super::provisioning::{self, LoadResult};
 use super::schedules::{self, LoadedSchedules};
 use super::{Broker, BrokerTaskResult, paired};
 use crate::engine::config::{Config, Reload};
+use crate::engine::context::Phase;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
-use crate::engine::context::{PairMode, Phase};
 use crate::engine::coordinator::DirectoryOrigin;
 use crate::engine::copies::handover::Handover;
 use crate::engine::copies::start::start;
@@ -178,9 +178,7 @@ impl Broker {
         };
         if let (Some(primary), Some(agreement)) = (paired::primary(&mut self.pair), agreement) {
             cx.config = Rc::new(agreement.config());
-            replication.iter_mut().for_each(|replication| replication.begin_mode(cx));
-            // Clients may have connected during the start.
-            self.sessions.update_traits(cx);
+            replication.iter_mut().for_each(|replication| replication.begin_as_primary(cx));
             primary.started(cx, agreement);
         }
         if let Some(recorder) = recorder {
@@ -229,6 +227,8 @@ impl Broker {
             cx.former_partner.link_addresses = started.former_partner;
         }
         maintenance.watch_omitted_copies(cx, started.omitted_copies);
+        // Clients may have connected during the start.
+        self.sessions.update_traits(cx);
         self.provisioning().loaded(provisioned);
         self.scheduling().loaded(schedules);
         self.paired().prepare_heartbeat();
@@ -286,9 +286,9 @@ impl Broker {
         }
     }
 
-    pub(super) fn pair_mode_changed(&mut self) {
+    pub(super) fn levels_changed(&mut self) {
         let Broker { cx, sessions, partitions, .. } = self;
-        partitions.storage().awaits_store.set(cx.pair_mode != Some(PairMode::Alone));
+        partitions.storage().awaits_store.set(sessions.has_store && !cx.is_alone);
         sessions.update_traits(cx);
         partitions.all_mut().for_each(|partition| partition.reconfigure(cx));
         cx.notify(Notice::Wake(WakeCondition::Copies));
@@ -300,6 +300,9 @@ impl Broker {
         cx.memory.set_budget(cx.config.memory_bytes);
         cx.io.set_memory(cx.config.memory_bytes);
         sessions.reconfigure(cx, before.users.as_ref());
+        if (before.defaults_to_safest, before.xadd_level) != (cx.config.defaults_to_safest, cx.config.xadd_level) {
+            sessions.update_traits(cx);
+        }
         if cx.is_serving() {
             partitions.all_mut().for_each(|partition| partition.reconfigure(cx));
             maintenance.reconfigure(cx, partitions);

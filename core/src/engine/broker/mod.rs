@@ -26,6 +26,7 @@ mod reprieves;
 mod routing;
 mod schedules;
 mod state_log;
+mod superseded;
 mod waits;
 
 pub use crate::engine::io::compute::{Computation, Computed};
@@ -33,8 +34,8 @@ pub use crate::engine::io::compute::{Computation, Computed};
 use crate::engine::addresses::Reached;
 use crate::engine::commit_log::CommitLog;
 use crate::engine::config::Config;
+use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
-use crate::engine::context::{Context, PairMode};
 use crate::engine::coordinator::Coordinator;
 use crate::engine::copies::handover::Handover;
 use crate::engine::copies::{Choice, Given, Location, RelayChannel, Succession};
@@ -198,7 +199,7 @@ impl Broker {
     /// Makes this the primary of a pair. Call this after [`Broker::serve_from`].
     pub fn serve_in_pair(&mut self, choice: &Choice, succession: &Succession) {
         let (storage, is_same_as_store) = (self.partitions.storage(), succession.known().is_same_as_store);
-        self.cx.pair_mode = Some(PairMode::Store);
+        self.cx.is_primary = true;
         storage.starts_as_store.set(is_same_as_store);
         self.replication.as_mut().expect("a pair has a store").join_pair(is_same_as_store);
         let home = Some(CopyId(0)).filter(|home| *home != choice.first);

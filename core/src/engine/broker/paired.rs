@@ -4,7 +4,7 @@ use super::kafka;
 use crate::engine::api::{BrokerCommand, Level, Reply, TransactionPage};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
-use crate::engine::context::{Context, PairMode, Phase};
+use crate::engine::context::{Context, Phase};
 use crate::engine::coordinator::Coordinator;
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, ErrorKind, RequestError};
@@ -117,20 +117,22 @@ impl PairOwners<'_> {
 
     pub(super) fn serve_alone(self, op: &Operation) -> HandlerResult {
         let refusal = |reason: &str| RequestError::new(Code::BadRequest, format!("{reason}; nothing has changed"));
-        match (self.cx.pair_mode, self.replication) {
-            (Some(PairMode::Alone), _) => Ok(Outcome::Done(Reply::Forced { level: Level::Durable })),
-            (Some(PairMode::Direct), Some(replication)) if !replication.has_enough_copies() => {
-                if replication.serve_alone() {
-                    let (principal, peer) = (op.caller.principal().clone(), op.caller.peer());
-                    let fields = [("action", "SERVEALONE"), ("user", principal.name()), ("peer", peer)];
-                    self.cx.report("AUDIT", fields.map(|(name, text)| (name, FieldValue::Text(text.into()))));
-                    self.cx.timers.set(self.cx.now(), Timer::Changes);
-                }
-                Ok(Outcome::wait([WakeCondition::Copies]))
-            }
-            (Some(PairMode::Direct), _) => Err(refusal("the primary can replicate, so it need not serve alone")),
-            _ => Err(refusal("only the primary of a pair with --replicate direct can be told to serve alone")),
+        let Some(replication) = self.replication else {
+            return Err(refusal("this broker has no copies, so it serves alone anyway"));
+        };
+        if self.cx.is_alone {
+            return Ok(Outcome::Done(Reply::Forced { level: Level::Durable }));
         }
+        if replication.has_enough_copies() {
+            return Err(refusal("the broker can replicate, so it need not serve alone"));
+        }
+        if replication.serve_alone() {
+            let (principal, peer) = (op.caller.principal().clone(), op.caller.peer());
+            let fields = [("action", "SERVEALONE"), ("user", principal.name()), ("peer", peer)];
+            self.cx.report("AUDIT", fields.map(|(name, text)| (name, FieldValue::Text(text.into()))));
+            self.cx.timers.set(self.cx.now(), Timer::Changes);
+        }
+        Ok(Outcome::wait([WakeCondition::Copies]))
     }
 
     /// What a standby answers in place of a broker that serves. `None`: the usual handler is right.
@@ -158,7 +160,7 @@ impl PairOwners<'_> {
 }
 
 fn note_former_partner(cx: &mut Context, is_running: bool) {
-    if cx.former_partner.link_addresses.is_empty() || cx.former_partner.is_running == Some(is_running) {
+    if !cx.former_partner.exists() || cx.former_partner.is_running == Some(is_running) {
         return;
     }
     cx.former_partner.is_running = Some(is_running);
@@ -173,7 +175,7 @@ pub(super) fn leave_to_former_partner(cx: &Context, op: &Operation) -> Option<Ha
     let deadline = op.deadline.unwrap_or(cx.now().after_ms(FIRST_PROBE_MS));
     match cx.former_partner.is_running {
         Some(true) => Some(Err(RequestError::new(ErrorKind::AskPartner, FORMER_PARTNER_RUNS))),
-        None if !cx.former_partner.link_addresses.is_empty() && cx.now() < deadline => Some(Ok(Outcome::Wait(Wait {
+        None if cx.former_partner.exists() && cx.now() < deadline => Some(Ok(Outcome::Wait(Wait {
             causes: [WakeCondition::Topics].into(),
             deadline: Some(deadline),
             request: None,

@@ -4,7 +4,7 @@ use super::backpressure::Backpressure;
 use super::kafka::{KafkaCommands, not_published};
 use super::partitioned::{self};
 use super::waits::ParkedOperation;
-use super::{Broker, capacity};
+use super::{Broker, capacity, superseded};
 use crate::engine::api::{
     BrokerCommand, GroupCommand, KafkaTopicCommand, Level, LogCommand, OperationId, PartitionCommand, PartitionLabel,
     Publish, QueueCommand, Reply, Request, ScheduleCommand, ShareCommand, TopicCommand, TopicPartition, TopicRef,
@@ -32,10 +32,8 @@ use alloc::format;
 
 const WITHOUT_STORE: &str = "this broker was started without its object store, and another one may serve, so nothing \
                              is stored; restart it with the store, or give that up with plimsoll copy forget";
-const TOO_FEW_FOR_XADD: &str = "there are too few copies for --xadd-level replicated, so nothing is stored; try again \
-                                later, or bring a copy back";
-const TOO_FEW_FOR_KAFKA: &str = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; \
-                                 bring a copy back, or lower --copies-needed";
+const TOO_FEW_COPIES: &str = "there are too few copies, so nothing is stored; try again later; plimsoll status says \
+                              which is missing, and plimsoll copy alone lets the broker go on without it";
 const CANNOT_REPLICATE: &str = "the primary can't replicate, so nothing is stored; try again later; plimsoll status \
                                 says why, and plimsoll pair alone lets it serve without replication";
 
@@ -46,6 +44,12 @@ impl Broker {
         let authorized = self.sessions.authorize(&mut self.cx, self.partitions.topics(), op, request);
         let outcome = match (authorized, request) {
             (Err(denial), _) => Err(denial),
+            (Ok(()), _)
+                if self.cx.may_be_superseded()
+                    && let Some(instead) = superseded::refuse(&self.cx, request) =>
+            {
+                instead
+            }
             (Ok(()), Request::Publish(publish)) => self.publish(op, publish),
             (Ok(()), Request::As { consumer, request }) => {
                 self.sessions.consume_as(op.id.connection, consumer);
@@ -332,15 +336,15 @@ impl Broker {
         Err(RequestError::new(Code::NoCopies, WITHOUT_STORE))
     }
 
-    /// Returns the wait of a request that must not be stored while there are too few copies: an XADD or EXEC, and with
-    /// direct replication any durable publish. It would fail, and each repetition would store it once more. They share
-    /// one deadline, or a pipeline would wait once for each.
+    /// Returns the wait of a request that needs the copies, while there are too few. It must not be stored: it would
+    /// fail, and each repetition would store it once more. All such requests share one deadline, or a pipeline would
+    /// wait once for each.
     #[inline(never)]
     fn admit_replicated(&mut self, op: &Operation, level: Level) -> Result<Option<Outcome>, RequestError> {
         let Broker { cx, replication, .. } = self;
         cx.can_reach(level)?;
         let since = replication.as_ref().and_then(|replication| replication.lacks_copies_since(cx));
-        let Some(since) = since.filter(|_| op.is_for_streams || cx.is_direct()) else { return Ok(None) };
+        let Some(since) = since else { return Ok(None) };
         let deadline = since.after_ms(cx.config.replicated_wait_ms);
         if cx.now() < deadline && !op.caller.has_ended() {
             return Ok(Some(Outcome::Wait(Wait {
@@ -349,13 +353,13 @@ impl Broker {
                 request: None,
             })));
         }
-        let sentence = if cx.is_direct() { CANNOT_REPLICATE } else { TOO_FEW_FOR_XADD };
+        let sentence = why_nothing_is_stored(cx);
         cx.limits.refused(&cx.io, Limit::Copies, sentence);
         Err(RequestError::new(Code::NoCopies, sentence))
     }
 
     fn await_copies(&mut self, op: &Operation, wait_ms: u64) -> HandlerResult {
-        let error = if self.cx.is_direct() { CANNOT_REPLICATE } else { TOO_FEW_FOR_KAFKA };
+        let error = why_nothing_is_stored(&self.cx);
         // That is so for a moment after every takeover.
         const USUAL_IN_PAIR_MS: u64 = 2_000;
         let since = self.replication.as_ref().and_then(|replication| replication.lacks_copies_since(&self.cx));
@@ -421,7 +425,7 @@ impl Broker {
             self.admit_without_store(op, transaction.level)?;
         }
         // A transaction is answered as durable, whichever level it names.
-        if transaction.level.definition().needs_copies || self.cx.is_direct() {
+        if self.cx.awaits_replication(Some(transaction.level)) {
             self.backpressure().pace(op, transaction.publishes().map(frame_bytes).sum());
             if let Some(wait) = self.admit_replicated(op, transaction.level)? {
                 return Ok(wait);
@@ -503,6 +507,10 @@ impl Broker {
             self.cx.outbox.refuse(id, error);
         }
     }
+}
+
+fn why_nothing_is_stored(cx: &Context) -> &'static str {
+    if cx.replicates_durable() { CANNOT_REPLICATE } else { TOO_FEW_COPIES }
 }
 
 /// Fails if a request asks for more than this broker gives, whatever its topic.

@@ -110,7 +110,7 @@ impl CommitLog {
         for part in plan.parts {
             results.push(match part {
                 CheckedPart::Publish(log, publish) => {
-                    partitions.get(log.key().partition).expect("just checked").count_publish(level);
+                    partitions.get(log.key().partition).expect("just checked").count_publish(cx.awaited_level(level));
                     log.put_publish(op.id.connection, publish)
                 }
                 CheckedPart::Confirm(confirmation) => {

@@ -1,8 +1,12 @@
 //! For how long the primary of a pair knows that its standby has not taken over.
 //!
-//! A primary that is cut off goes on serving, and a client can come to it from the successor. If it were told that its
-//! position does not exist, or got an old commit, it would read messages again. If it were told that its sequence or
-//! its producer's epoch is wrong, it would store batches twice or give up. So those answers need the lease.
+//! A primary that is cut off or was frozen goes on serving. It must not deliver a job that its successor has finished
+//! (P15). And a client can come to it from the successor. If it were told that its position does not exist, or got an
+//! old commit, it would read messages again. If it were told that its sequence or its producer's epoch is wrong, it
+//! would store batches twice or give up. So all those answers need the lease.
+//!
+//! The lease counts from when the primary *sent* what the store or the standby has confirmed. A confirmation can wait
+//! in a socket while the process is frozen, so the time of its arrival says nothing.
 //!
 //! The lease is no fence, and decides nothing about who serves: only the store does (P19).
 
@@ -39,7 +43,7 @@ impl LeaderLease {
     }
 }
 
-fn may_be_superseded() -> RequestError {
+pub(crate) fn may_be_superseded() -> RequestError {
     let sentence = "this broker reaches neither its store nor its standby, which may have taken over, so it can't \
                     answer that; try again, or ask the other machine";
     RequestError::new(Code::Starting, sentence)

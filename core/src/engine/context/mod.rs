@@ -53,17 +53,6 @@ pub(crate) enum Phase {
     Halted,
 }
 
-/// Which replies of a pair's primary wait for replication.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum PairMode {
-    /// Those at `REPLICATED`, and those to [changes](crate::engine::api::change).
-    Store,
-    /// All that are durable (`--replicate direct`). Consumers get only replicated messages.
-    Direct,
-    /// Only those that name `REPLICATED`: the operator has let the primary serve alone.
-    Alone,
-}
-
 /// See the module.
 pub(crate) struct Context {
     pub(crate) io: Io,
@@ -78,8 +67,10 @@ pub(crate) struct Context {
     pub(crate) leader_lease: LeaderLease,
     /// It is a standby, and its primary has other users.
     pub(crate) may_lack_users: bool,
-    /// `None`: the broker is not the primary of a pair.
-    pub(crate) pair_mode: Option<PairMode>,
+    /// It is the primary of a pair.
+    pub(crate) is_primary: bool,
+    /// It has too few copies, and the operator has let it go on. Only requests that name `REPLICATED` wait for them.
+    pub(crate) is_alone: bool,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
     /// A stop waits for scripts, at most until then. New requests wait too, and are refused when it begins.
@@ -124,7 +115,8 @@ impl Context {
             former_partner: FormerPartner::default(),
             leader_lease: LeaderLease::default(),
             may_lack_users: false,
-            pair_mode: None,
+            is_primary: false,
+            is_alone: false,
             draining_until: None,
             statistics: Statistics::default(),
             limits: Limits::default(),
@@ -268,38 +260,55 @@ impl Context {
         if !level.definition().needs_copies || self.has_copies { Ok(()) } else { Err(no_copies(level)) }
     }
 
-    /// Whether every durable reply waits for replication.
+    /// Whether every durable reply waits for replication, as it does in a pair.
     #[inline]
-    pub(crate) fn is_direct(&self) -> bool {
-        self.pair_mode == Some(PairMode::Direct)
+    pub(crate) fn replicates_durable(&self) -> bool {
+        self.is_primary && !self.is_alone
     }
 
     /// Whether the replies to [changes](crate::engine::api::change) wait for replication.
     #[inline]
     pub(crate) fn holds_changes(&self) -> bool {
-        matches!(self.pair_mode, Some(PairMode::Store | PairMode::Direct))
+        self.replicates_durable() || self.default_level() == Level::Replicated
     }
 
-    /// Whether the requests that can't name a level, such as Kafka's commits, wait for the copies.
+    /// Whether Kafka's `acks=all` and commits wait for the copies.
     pub(crate) fn awaits_copies(&self) -> bool {
-        self.has_copies && self.pair_mode != Some(PairMode::Alone)
+        self.has_copies && !self.is_alone
+    }
+
+    /// The level of a request that names none.
+    #[inline]
+    pub(crate) fn default_level(&self) -> Level {
+        if self.awaits_copies() && self.config.defaults_to_safest { Level::Replicated } else { Level::Durable }
     }
 
     /// The level for which a request waits that has asked for this one.
     #[inline]
     pub(crate) fn awaited_level(&self, asked: Level) -> Level {
-        if self.is_direct() && asked == Level::Durable { Level::Replicated } else { asked }
+        if self.replicates_durable() && asked == Level::Durable { Level::Replicated } else { asked }
     }
 
-    /// Answers an operation whose result is durable, as soon as it has the level that the request has named.
-    pub(crate) fn answer_at(&mut self, level: Option<Level>, reply: ReplyAt) {
-        if level.is_some_and(|level| level.definition().needs_copies) {
+    /// Whether the reply to a request that is always forced also waits for the copies. `None`: it names no level.
+    pub(crate) fn awaits_replication(&self, asked: Option<Level>) -> bool {
+        self.replicates_durable() || asked.unwrap_or(self.default_level()) == Level::Replicated
+    }
+
+    /// Answers an operation whose result is durable, as soon as it has the level that the request has asked for.
+    pub(crate) fn answer_at(&mut self, asked: Option<Level>, reply: ReplyAt) {
+        let reply = reply.naming(asked.map(|level| level.max(Level::Durable)));
+        if self.awaits_replication(asked) {
             self.notify(Notice::Replicate(reply));
-        } else if self.is_direct() {
-            self.notify(Notice::Replicate(reply.naming(level.map(|_| Level::Durable))));
         } else {
-            reply.answer(&mut self.outbox, level.map(|_| Level::Durable));
+            reply.answer(&mut self.outbox);
         }
+    }
+
+    /// Whether the other machine of a pair may have taken over without this broker knowing. The operator can vouch
+    /// that it has not, with `pair alone` or `copy forget`.
+    #[inline]
+    pub(crate) fn may_be_superseded(&self) -> bool {
+        self.former_partner.exists() || (self.replicates_durable() && self.leader_lease.has_expired(self.now()))
     }
 
     // ---- the life cycle ----

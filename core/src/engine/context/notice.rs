@@ -85,8 +85,8 @@ pub(crate) enum Notice {
     AwaitCopies,
     /// This reply is due when the copies have everything that is durable now.
     Replicate(ReplyAt),
-    /// [`Context::pair_mode`](super::Context::pair_mode) has changed.
-    PairMode,
+    /// The levels for which requests and consumers wait have changed.
+    LevelsChanged,
     /// A copy can't be used any more, for this reason.
     CopyLost(CopyId, String),
     /// A change of a copy has failed. If that is a store, another broker may have taken over.

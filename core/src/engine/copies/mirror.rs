@@ -65,8 +65,6 @@ pub(crate) struct StoreKnowledge {
     pub(super) salvaged: Vec<String>,
     /// The takeover has left the same bytes here as in the store.
     pub(crate) is_same_as_store: bool,
-    /// The previous primary may have used direct replication: it has said so on the link, or this machine has the flag.
-    pub(crate) was_direct: bool,
     /// How far this process has acknowledged its last relay log.
     pub(crate) relay_end: Option<RelayEnd>,
     /// The last takeover was refused, because this machine lacks the relay log that the store names.

@@ -3,7 +3,7 @@
 /// What a durable reply of a pair's primary means, and whether it gives one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum PairPromise {
-    /// Without `--replicate direct`.
+    /// With `--replicate store`: the store confirms.
     #[default]
     Store,
     /// Direct replication works with both the standby and the store.
@@ -19,11 +19,7 @@ pub enum PairPromise {
 }
 
 const ROWS: [(PairPromise, &str, &str); 6] = [
-    (
-        PairPromise::Store,
-        "store",
-        "only REPLICATED survives the loss of a machine; with --replicate direct, DURABLE would too",
-    ),
+    (PairPromise::Store, "store", "DURABLE waits for the store, and survives the loss of both machines"),
     (PairPromise::Direct, "direct", "DURABLE survives the loss of any one of primary, standby and store"),
     (
         PairPromise::WithoutStandby,
@@ -76,6 +72,6 @@ impl PairPromise {
 
     /// Whether no reply is sent as durable before it is replicated.
     pub fn covers_durable(self) -> bool {
-        !matches!(self, PairPromise::Store | PairPromise::Alone)
+        self != PairPromise::Alone
     }
 }

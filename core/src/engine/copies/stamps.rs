@@ -11,8 +11,8 @@
 //!
 //! The directory also notes a count that the store has kept. A store with a lower one was put back.
 //!
-//! With direct replication it notes too that the store or the relay log has all that was answered as durable. Then a
-//! takeover leaves nothing to set aside.
+//! In a pair it notes too that the store or the relay log has all that was answered as durable: the stamp is *direct*.
+//! Then a takeover leaves nothing to set aside.
 //!
 //! A file that is missing, torn or damaged shows nothing. So if the directory can't write it, as on a full disk, it is
 //! removed. The number of the run then still shows an image that is a minute old (`RUN_NS_MAX`).
@@ -78,7 +78,7 @@ pub(crate) async fn upload_next(first: Io, copies: SharedCopies) -> IoResult<()>
     Ok(())
 }
 
-/// At a start with direct replication: if the stamp says that all earlier durable replies have waited, extends that
+/// At a primary's start: if the stamp says that all earlier durable replies have waited, extends that
 /// to this epoch. A failure only means that a takeover may set aside what nobody was answered.
 pub(crate) async fn extend_direct(first: Io, copies: SharedCopies) -> IoResult<()> {
     let _lock = first.lock(layout::STAMP).await;

@@ -132,10 +132,10 @@ async fn replay_relay_log(
     Ok(is_whole)
 }
 
-/// The line with which the old primary needs to set nothing aside. `None`: it has not used direct replication, or an
-/// earlier attempt has lost something.
+/// The line with which the old primary needs to set nothing aside. `None`: it was in no pair, or an earlier
+/// attempt has lost something.
 async fn complete_line(store: &Io, old_set: LogId, pair: Option<&Succession>) -> IoResult<Option<String>> {
-    if !store.has_seen_relay_log() && !pair.is_some_and(|pair| pair.known().was_direct) {
+    if !store.has_seen_relay_log() && pair.is_none() {
         return Ok(None);
     }
     let earlier = read_text(store, &layout::taken(&old_set)).await?;

@@ -30,6 +30,7 @@ use crate::engine::log::recent::{RecentBatch, RecentBatches};
 use crate::engine::log::rules::Flush;
 use crate::engine::log::storage::Sharing;
 use crate::engine::log::{Log, LogHandle, Roll, SlotRole};
+use crate::engine::operation::Operation;
 use crate::engine::ordered::OrderedMap;
 use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
@@ -120,14 +121,27 @@ pub(crate) enum PendingReply {
         batch: Option<u32>,
         /// When the request came.
         since: Instant,
-        /// The reply names no higher level. With direct replication it can wait for a higher one.
+        /// The reply names no higher level. In a pair it can wait for a higher one.
         asked: Level,
     },
     /// So many messages of a work queue are confirmed. The reply waits for the copies too.
-    Confirmed { count: u64 },
+    Confirmed {
+        count: u64,
+        /// The level that the request has named.
+        named: Option<Level>,
+    },
     /// A reply that is ready already, but is held back until then. Meanwhile it counts towards the limits of its client
     /// (P13).
     Held,
+    /// The same for a [change](crate::engine::api::change), whose session waits for the copies after all its steps.
+    HeldChange,
+}
+
+impl PendingReply {
+    /// For an operation whose reply is held back until a record of a work queue's journal is durable.
+    pub(crate) fn held(op: &Operation) -> PendingReply {
+        if op.is_held_change { PendingReply::HeldChange } else { PendingReply::Held }
+    }
 }
 
 /// The state of group commit.

@@ -204,7 +204,7 @@ impl Driver {
     /// Answers the operations that wait for this level, as far as their messages are below `mark` (P3).
     pub(crate) fn answer_below(&self, cx: &mut Context, level: Level, mark: Offset) {
         let now = cx.now();
-        if level == Level::Durable && cx.is_direct() {
+        if level == Level::Durable && cx.replicates_durable() {
             return self.pass_on_to_copies(cx, mark);
         }
         // A batch is one frame, so all its messages pass the mark together.
@@ -213,7 +213,7 @@ impl Driver {
         }
     }
 
-    /// With direct replication, the operations that have waited for a force wait for the copies next.
+    /// In a pair, the operations that have waited for a force wait for the copies next.
     #[inline(never)]
     fn pass_on_to_copies(&self, cx: &mut Context, mark: Offset) {
         while let Some(waiter) = self.log.pop_waiter(Level::Durable, mark) {
@@ -226,22 +226,19 @@ impl Driver {
                 PendingReply::Held if !self.log.key().is_of_topic() => {
                     cx.notify(Notice::Replicate(ReplyAt::change(waiter.ticket)));
                 }
-                PendingReply::Held | PendingReply::Confirmed { .. } => answer(cx, cx.now(), waiter, Level::Durable),
+                PendingReply::Held | PendingReply::HeldChange | PendingReply::Confirmed { .. } => {
+                    answer(cx, cx.now(), waiter, Level::Durable);
+                }
             }
         }
     }
 
-    /// There are too few copies: a publish that has waited for them since `latest` or longer is answered `DURABLE`.
-    /// With direct replication that would be a false promise, so it gets an error.
+    /// There are too few copies: a publish that has waited for them since `latest` or longer gets an error.
     pub(crate) fn stop_waiting_for_copies(&self, cx: &mut Context, latest: Instant) {
         // Nobody is patient with a broker that stops, or a topic that is deleted.
         let patience_end = if cx.is_serving() { cx.now().max(latest) } else { Instant::NEVER };
         for waiter in self.log.take_late_waiters(latest, patience_end) {
-            if cx.is_direct() {
-                cx.outbox.refuse(waiter.ticket, not_replicated());
-            } else {
-                answer(cx, cx.now(), waiter, Level::Durable);
-            }
+            cx.outbox.refuse(waiter.ticket, not_replicated());
         }
     }
 
@@ -409,8 +406,10 @@ fn answer(cx: &mut Context, now: Instant, waiter: MarkWaiter, level: Level) {
             cx.statistics.acknowledged(level, now.ns_since(since));
             cx.outbox.push(waiter.ticket, Output::Published { offset: Offset(waiter.offset), level, batch });
         }
-        PendingReply::Confirmed { count } => cx.notify(Notice::Replicate(ReplyAt::confirmed(waiter.ticket, count))),
-        PendingReply::Held => cx.outbox.push(waiter.ticket, Output::Release),
+        PendingReply::Confirmed { count, named } => {
+            cx.notify(Notice::Replicate(ReplyAt::confirmed(waiter.ticket, count).naming(named)));
+        }
+        PendingReply::Held | PendingReply::HeldChange => cx.outbox.push(waiter.ticket, Output::Release),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::engine::context::Context;
 use crate::engine::context::former_partner::FormerPartner;
+use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::copies::{CopyStatus, omitted};
 use crate::engine::io::{TaskId, TaskOwner};
@@ -43,7 +44,11 @@ impl OmittedCopies {
             let recorder = storage.recorder().expect("the addresses come from the history");
             recorder.change(|history| history.addresses.retain(|address| address != forgotten));
         }
+        let lacked_store = cx.lacks_store;
         self.watch(cx, remaining);
+        if cx.lacks_store != lacked_store {
+            cx.notify(Notice::LevelsChanged);
+        }
     }
 
     pub(super) fn status(&self) -> impl Iterator<Item = (String, CopyStatus)> {

@@ -3,6 +3,7 @@
 //!
 //! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
 
+mod alone;
 mod direct;
 
 use crate::engine::api::Level;
@@ -31,6 +32,7 @@ use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
+use alone::AloneState;
 use core::cell::RefCell;
 use core::mem;
 use direct::DirectState;
@@ -62,6 +64,7 @@ pub(crate) struct Replication {
     /// The store says that this broker has handed over.
     has_released: bool,
     direct: DirectState,
+    alone: AloneState,
 }
 
 /// The result of a task.
@@ -114,6 +117,7 @@ impl Replication {
             alive: None,
             has_released: false,
             direct: DirectState::default(),
+            alone: AloneState::default(),
         })
     }
 
@@ -248,7 +252,7 @@ impl Replication {
                 }
             }
             Some(ReplicationResult::Stamp(Ok(()))) => self.copies.borrow_mut().stamps.is_writing = false,
-            Some(ReplicationResult::EndOfDirect(Ok(()))) => self.direct.is_ending = false,
+            Some(ReplicationResult::EndOfDirect(Ok(()))) => self.alone.is_changing_stamp = false,
             Some(ReplicationResult::Stamp(Err(error)) | ReplicationResult::EndOfDirect(Err(error))) => {
                 cx.halt("counting the uploads to the store", &error)
             }
@@ -286,8 +290,11 @@ impl Replication {
                 return;
             }
         }
-        if cx.pair_mode.is_some() {
-            self.advance_direct(cx, partitions);
+        if cx.is_serving() {
+            self.update_mode(cx, partitions);
+        }
+        if cx.is_primary {
+            self.advance_relay_record(cx);
         }
         if mem::take(&mut self.copies.borrow_mut().is_heartbeat_due) {
             self.write_heartbeat(cx);
@@ -383,7 +390,7 @@ impl Replication {
                 .for_each(|partition| partition.replicated(cx, key, Offset(mark)));
         }
         while let Some(reply) = copies.next_reply(now.0) {
-            reply.answer_replicated(&mut cx.outbox);
+            reply.answer(&mut cx.outbox);
         }
         if cx.is_serving() && copies.needs_run(now.0) {
             drop(copies);
@@ -394,18 +401,17 @@ impl Replication {
         }
     }
 
-    /// There are too few copies. Whoever has waited too long gets the level that was reached.
+    /// There are too few copies. Whoever has waited too long gets an error.
     fn stop_waiting(&mut self, cx: &mut Context, partitions: &Partitions) {
         let latest = cx.now().before_ms(if cx.is_serving() { cx.config.replicated_wait_ms } else { 0 });
-        self.answer_unreplicated(cx, partitions, latest);
+        self.refuse_unreplicated(cx, partitions, latest);
     }
 
     /// Ends the waits for the copies that have begun at `latest` or before.
-    fn answer_unreplicated(&mut self, cx: &mut Context, partitions: &Partitions, latest: Instant) {
+    fn refuse_unreplicated(&mut self, cx: &mut Context, partitions: &Partitions, latest: Instant) {
         partitions.iter().for_each(|partition| partition.stop_waiting_for_copies(cx, latest));
-        let is_direct = cx.is_direct();
         while let Some(reply) = self.copies.borrow_mut().next_late_reply(latest.0) {
-            reply.answer_unreplicated(&mut cx.outbox, is_direct);
+            reply.refuse(&mut cx.outbox);
         }
     }
 
@@ -455,7 +461,7 @@ impl Replication {
             return;
         }
         self.close_silent_relay(cx);
-        if cx.serving_since() < Some(cx.now()) {
+        if cx.is_primary && cx.serving_since() < Some(cx.now()) {
             self.report_promise(cx);
         }
         // Otherwise only the next force would show that a directory was emptied, and an idle broker has none.

@@ -79,12 +79,12 @@ impl Outbox {
     }
 }
 
-/// A result that lacks only the level that was reached.
+/// A result that is durable, and may have to wait for the copies.
 #[derive(Debug)]
 pub(crate) struct ReplyAt {
     operation: OperationId,
     result: ReplyKind,
-    /// The level that the reply names once it is replicated.
+    /// The level that the reply names.
     named: Option<Level>,
 }
 
@@ -103,7 +103,7 @@ impl ReplyAt {
         ReplyAt { operation, result, named: Some(Level::Replicated) }
     }
 
-    /// For a request that waits for replication although it has named a lower level, or none.
+    /// The reply names the level of its request, even if it has waited for a higher one.
     pub(crate) fn naming(self, named: Option<Level>) -> ReplyAt {
         ReplyAt { named, ..self }
     }
@@ -125,45 +125,36 @@ impl ReplyAt {
         ReplyAt::new(operation, ReplyKind::Committed(results))
     }
 
-    /// For a client that can't be told of a lower level. It gets [`KafkaError::NotReplicated`] instead.
+    /// For Kafka's coordinator, whose client gets [`KafkaError::NotReplicated`] if the copies don't come.
     pub(crate) fn if_replicated(operation: OperationId, result: Result<Reply, RequestError>) -> ReplyAt {
         ReplyAt::new(operation, ReplyKind::IfReplicated(Box::new(result)))
     }
 
-    /// For the reply to a change in a pair, which its session holds. That gets [`Output::Release`], or an error.
+    /// For the reply to a change, which its session holds. That gets [`Output::Release`], or an error.
     pub(crate) fn change(operation: OperationId) -> ReplyAt {
         ReplyAt::new(operation, ReplyKind::Change)
     }
 
-    pub(crate) fn answer_replicated(self, outbox: &mut Outbox) {
-        let level = self.named;
-        self.answer(outbox, level);
+    /// The result has not been replicated in time. A level that is not reached is an error.
+    pub(crate) fn refuse(self, outbox: &mut Outbox) {
+        let error = match self.result {
+            ReplyKind::IfReplicated(_) => KafkaError::NotReplicated.into(),
+            _ => not_replicated(),
+        };
+        outbox.refuse(self.operation, error);
     }
 
-    /// The result has not been replicated in time. `is_direct`: then it must not be called durable either.
-    pub(crate) fn answer_unreplicated(self, outbox: &mut Outbox, is_direct: bool) {
-        if is_direct && !matches!(self.result, ReplyKind::IfReplicated(_)) {
-            return outbox.refuse(self.operation, not_replicated());
-        }
-        let level = self.named.map(|_| Level::Durable);
-        self.answer(outbox, level);
-    }
-
-    /// `level`: `None` if the request has named none.
-    pub(crate) fn answer(self, outbox: &mut Outbox, level: Option<Level>) {
-        let reached = level.unwrap_or(Level::Durable);
-        let reply = match self.result {
+    /// The result has reached its level.
+    pub(crate) fn answer(self, outbox: &mut Outbox) {
+        let ReplyAt { operation, result, named: level } = self;
+        let reply = match result {
             ReplyKind::Acked(Offset(committed)) => Reply::Acked { committed, level },
             ReplyKind::Confirmed(count) => Reply::Confirmed { count, level },
-            ReplyKind::Forced => Reply::Forced { level: reached },
-            ReplyKind::Committed(results) => Reply::Committed { level: reached, results },
-            ReplyKind::IfReplicated(result) if reached == Level::Replicated => {
-                return outbox.finish(self.operation, *result);
-            }
-            ReplyKind::IfReplicated(_) => return outbox.refuse(self.operation, KafkaError::NotReplicated.into()),
-            ReplyKind::Change if reached == Level::Replicated => return outbox.push(self.operation, Output::Release),
-            ReplyKind::Change => return outbox.refuse(self.operation, not_replicated()),
+            ReplyKind::Forced => Reply::Forced { level: level.unwrap_or(Level::Durable) },
+            ReplyKind::Committed(results) => Reply::Committed { level: level.unwrap_or(Level::Durable), results },
+            ReplyKind::IfReplicated(result) => return outbox.finish(operation, *result),
+            ReplyKind::Change => return outbox.push(operation, Output::Release),
         };
-        outbox.answer(self.operation, reply);
+        outbox.answer(operation, reply);
     }
 }

@@ -20,7 +20,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// How long the other broker counts as linked after its last message. The standby sends four messages a second.
-pub(super) const LINKED_MS: u64 = 2_000;
+const LINKED_MS: u64 = 2_000;
 
 /// An obstacle that both sides can see.
 pub(super) const STILL_COPYING: &str = "the standby is still copying from the store";

@@ -55,6 +55,8 @@ pub(super) struct LinkMessage {
     pub(super) obstacle: String,
     /// The standby's clock when it sent its message. The primary repeats it in the answer.
     pub(super) asked_ns: u64,
+    /// The primary's clock when it sent its message. The standby repeats the last one that it has heard.
+    pub(super) answered_ns: Option<u64>,
     /// The version of the list of topics that the sender has.
     pub(super) topics_version: u64,
     /// From the standby: the features of the format that it knows.
@@ -126,6 +128,7 @@ impl LinkMessage {
             text += &format!("listener {position} {port} {address}\n");
         }
         text += &format!("set-aside {}\nasked-ns {}\n", self.set_aside, self.asked_ns);
+        text.extend(self.answered_ns.map(|ns| format!("answered-ns {ns}\n")));
         text += &format!("topics-version {}\nfeatures {}\n", self.topics_version, self.features.join(" "));
         text += &format!("stalled-ms {}\ntakeovers {}\n", self.stalled_ms, self.takeovers);
         text.extend(self.uploaded_bytes.map(|bytes| format!("uploaded-bytes {bytes}\n")));
@@ -184,6 +187,7 @@ impl LinkMessage {
                 "obstacle" => message.obstacle = value.into(),
                 "set-aside" => message.set_aside = value.parse().ok()?,
                 "asked-ns" => message.asked_ns = value.parse().ok()?,
+                "answered-ns" => message.answered_ns = Some(value.parse().ok()?),
                 "topics-version" => message.topics_version = value.parse().ok()?,
                 "features" => message.features = words.map(String::from).collect(),
                 "stalled-ms" => message.stalled_ms = value.parse().ok()?,
@@ -259,6 +263,7 @@ mod tests {
             set_aside: 1,
             obstacle: "a sentence with spaces".into(),
             asked_ns: 2,
+            answered_ns: Some(11),
             topics_version: 3,
             features: Vec::from(["one".into(), "two".into()]),
             stalled_ms: 4,

@@ -2,7 +2,7 @@
 //! **standby**: it mirrors the object store, and takes over from it.
 //!
 //! The store is the only fence (P19). A **link** between the two makes things quicker: the standby learns of a failure
-//! without a request to the store, and both learn what to tell Kafka's clients. With `--replicate direct` the standby
+//! without a request to the store, and both learn what to tell Kafka's clients. With direct replication the standby
 //! also keeps a **relay log** of what is on its way to the store.
 //!
 //! Every process of a pair begins as a broker that stands by, and ends that with a [`Decision`]. A primary that is

@@ -2,7 +2,7 @@
 
 use super::agreement::Agreement;
 use super::keeper::{PredecessorInfo, SettingsKeeper};
-use super::link::{LINKED_MS, Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
+use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
 use super::message::{LinkMessage, PeerState, TopicList};
 use super::proxy::Proxy;
 use super::set_aside;
@@ -170,7 +170,10 @@ impl Primary {
         if standby.state != PeerState::Standby || cx.has_ended() {
             return OrderedSet::new();
         }
-        cx.leader_lease.extend(cx.now().after_ms(LINKED_MS));
+        // The standby has heard this broker at that time or later. A later time is from before a reboot.
+        if let Some(answered) = standby.answered_ns.map(Instant).filter(|answered| *answered <= cx.now()) {
+            cx.leader_lease.extend(answered.after_ms(TAKEOVER_AFTER_MS_MIN));
+        }
         if let Some(keeper) = self.keeper.as_mut().filter(|_| cx.is_serving()) {
             keeper.heard(cx, &mut self.link, &standby);
         }
@@ -180,6 +183,7 @@ impl Primary {
             state: if has_started { PeerState::Serving } else { PeerState::Starting },
             obstacle: self.obstacle(cx),
             asked_ns: standby.asked_ns,
+            answered_ns: Some(cx.now().0),
             topics_version,
             stalled_ms: health.stalled_ms,
             uploaded_bytes: health.is_store_complete.then_some(health.uploaded_bytes),

@@ -38,7 +38,9 @@ fn of_topic(setting: Setting) -> Option<SaferDirection> {
 fn safer(name: &str) -> Option<SaferDirection> {
     match name {
         "total-capacity" | "kafka-group-expiry" => Some(SaferDirection::LargerOrOff),
-        "transactional-id-expiry" | "max-producers" | "xadd-level" | "replicate" => Some(SaferDirection::Larger),
+        "transactional-id-expiry" | "max-producers" => Some(SaferDirection::Larger),
+        // `store` also survives the loss of both machines.
+        "replicate" => Some(SaferDirection::Smaller),
         _ => of_topic(SETTINGS.iter().find(|row| name_of(row) == name)?.setting),
     }
 }

@@ -14,7 +14,7 @@ use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
-use crate::engine::copies::{ConfirmedState, Given, PairPromise, RelayChannel, ResyncError, Succession};
+use crate::engine::copies::{ConfirmedState, Given, RelayChannel, ResyncError, Succession};
 use crate::engine::effect::{Effect, FieldValue, IoErrorKind};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::event::{LinkEvent, RelayEvent};
@@ -301,7 +301,6 @@ impl Standby {
         let mut known = self.succession.known();
         if primary.state == PeerState::Serving {
             known.failures = 0;
-            known.was_direct = primary.promise.is_some_and(PairPromise::covers_durable);
         }
         if let (Some(target), Some(run @ 1..), Some(stamp)) = (&self.link.target, primary.store_run, primary.stored) {
             known.confirmed = Some(ConfirmedState { set: target.key, run, stamp });
@@ -499,7 +498,6 @@ impl Standby {
         let mut known = self.succession.known();
         (known.from, known.is_ordered, known.serves_healthy) = (Some(set), is_ordered, cx.config.serve_healthy);
         known.start_bytes = ballast::start_bytes(&cx.io, &cx.config);
-        known.was_direct |= cx.config.replicates_directly;
         known.predecessor_link.clone_from(&alive.link_addresses);
         if let Some(primary) = self.link.last() {
             known.predecessor.clone_from(&primary.addresses);
@@ -703,6 +701,7 @@ impl Standby {
             state,
             obstacle: self.own_obstacle(now).unwrap_or_default().into(),
             asked_ns: now.0,
+            answered_ns: self.link.last().and_then(|primary| primary.answered_ns),
             topics_version: self.topics.as_ref().map_or(0, |(version, _)| *version),
             features: topic_file::known_features().map(String::from).collect(),
             store_run: Some(self.mirror.as_ref().map_or(0, |mirror| mirror.store_run)),

@@ -1,7 +1,7 @@
 //! Decides when the standby of a pair takes over.
 //!
-//! A takeover loses nothing that was answered `REPLICATED`, but sets aside what was only `DURABLE`. So it is quick only
-//! if two things agree: the primary has stopped answering on the link, and has stopped writing to the store.
+//! A takeover interrupts every client. So it is quick only if two things agree: the primary has stopped answering on
+//! the link, and has stopped writing to the store.
 
 use super::message::{LinkMessage, PeerState};
 use crate::engine::units::Instant;

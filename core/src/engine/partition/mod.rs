@@ -54,6 +54,7 @@ mod template;
 mod tests;
 mod topic;
 mod upkeep;
+mod visibility;
 
 pub(crate) use log_set::LogSet;
 pub(crate) use priorities::check_not_compacted;
@@ -77,7 +78,6 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{ConnectionId, EffectId};
 use crate::engine::error::RequestError;
-use crate::engine::format::layout;
 use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
@@ -85,8 +85,7 @@ use crate::engine::io::{IoResult, LogKey, LogWork, PartitionId, TaskId, TaskOwne
 use crate::engine::log::rules::Rules;
 use crate::engine::log::{Driver, LogHandle, LogProgress, defaults};
 use crate::engine::operation::{Caller, HandlerResult, Operation, Outcome, Waiters, WakeCondition};
-use crate::engine::settings::Policy;
-use crate::engine::settings::Setting;
+use crate::engine::settings::{Policy, Setting, Settings};
 use crate::engine::units::{Instant, Offset};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -137,7 +136,7 @@ impl Partition {
             (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings_in_force(), &cx.config));
         let (log, waiters) = (driver.log().clone(), Waiters::default());
         // The broker's settings may have been reloaded while the log was created.
-        log.set_rules(cx, rules_of(cx, &name, &policy));
+        log.set_rules(cx, rules_of(cx, &name, &toml.settings_in_force(), &policy));
         let topic = PartitionState {
             name,
             log,
@@ -489,7 +488,7 @@ impl Partition {
         if self.compaction().is_some() && !was_compacted {
             self.log().cancel_packing();
         }
-        self.log().set_rules(cx, rules_of(cx, self.name(), &self.topic.policy));
+        self.log().set_rules(cx, rules_of(cx, self.name(), &self.topic.settings_in_force(), &self.topic.policy));
         self.log().check_retention(cx);
         if self.log().retains_consumed() && cx.is_serving() && !self.log().is_deleted() {
             self.groups.store_held(cx, &self.topic);
@@ -618,11 +617,6 @@ fn status(cx: &Context, topic: &PartitionState, groups: &Groups, queues: &Queues
     }
 }
 
-/// With direct replication, consumers get only what a takeover would keep, whatever the topic's setting `visible`.
-fn rules_of(cx: &Context, name: &str, policy: &Policy) -> Rules {
-    let mut rules = Rules::of_named(name, policy, &cx.config);
-    if cx.is_direct() && !layout::has_brokers_state(name) {
-        rules.visible = Level::Replicated;
-    }
-    rules
+fn rules_of(cx: &Context, name: &str, own: &Settings, policy: &Policy) -> Rules {
+    Rules { visible: visibility::visible_level(cx, name, own), ..Rules::of_named(name, policy, &cx.config) }
 }

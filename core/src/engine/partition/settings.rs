@@ -286,6 +286,9 @@ pub(super) fn list(cx: &Context, topic: &PartitionState) -> Reply {
     let mut values = Vec::new();
     for (row, value, origin) in all_effective(&topic.settings_in_force(), &defaults::of_topic(&topic.name, &cx.config))
     {
+        // Its default depends on the copies.
+        let is_replicated = topic.log.visible_level() == Level::Replicated;
+        let value = if row.setting == Setting::Visible { is_replicated.into() } else { value };
         values.push(SettingValue { name: row.name, value: row.show(value), origin });
     }
     Reply::Settings(values)

@@ -494,7 +494,7 @@ async fn settle(
         }
     }
     // Crash story: *the retry that was lost*.
-    client.call(command::Force { level: Level::Durable }).await?;
+    client.call(command::ForceOwnDisk {}).await?;
     for (queue, jobs) in retried {
         let noted = client.call(command::NoteRetried { topic: request.topic.clone(), queue, jobs });
         // A queue that was deleted meanwhile can't be reset either.

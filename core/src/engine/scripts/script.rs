@@ -89,7 +89,7 @@ struct Exchange {
     label: Cell<Option<PartitionLabel>>,
     bytes: Cell<u64>,
     delays_stop: Cell<bool>,
-    is_in_pair: Cell<bool>,
+    holds_changes: Cell<bool>,
     is_creation: Cell<bool>,
     fallback: Cell<Option<UnreplicatedReply>>,
 }
@@ -223,9 +223,9 @@ impl Client {
         self.0.fallback.set(Some(fallback));
     }
 
-    /// Whether the broker is the primary of a pair.
-    pub(crate) fn is_in_pair(&self) -> bool {
-        self.0.is_in_pair.get()
+    /// Whether the replies to changes wait for replication.
+    pub(crate) fn holds_changes(&self) -> bool {
+        self.0.holds_changes.get()
     }
 
     /// The monotonic clock.
@@ -262,9 +262,9 @@ impl Script {
         Script { needs, ..self }
     }
 
-    /// See [`Client::is_in_pair`].
-    pub(crate) fn in_pair(self, is_in_pair: bool) -> Script {
-        self.client.0.is_in_pair.set(is_in_pair);
+    /// See [`Client::holds_changes`].
+    pub(crate) fn holding_changes(self, holds_changes: bool) -> Script {
+        self.client.0.holds_changes.set(holds_changes);
         self
     }
 

@@ -4,11 +4,10 @@ use super::replies::Replies;
 use super::scripts::{self, Scripts};
 use crate::engine::access::Identity;
 use crate::engine::acl::RequiredAcls;
-use crate::engine::api::{FanOut, Input, OperationId, Request, SuspectedProducer};
+use crate::engine::api::{FanOut, Input, Level, OperationId, Request, SuspectedProducer};
 use crate::engine::budget::account::Reservation;
 use crate::engine::budget::memory::MemoryCategory;
-use crate::engine::config::Config;
-use crate::engine::context::PairMode;
+use crate::engine::config::{Config, XaddLevel};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
@@ -659,10 +658,19 @@ fn too_large_before_sign_in() -> RequestError {
 }
 
 fn traits(cx: &Context) -> Traits {
+    // A broker that was started without its store refuses this level, as it does Kafka's `acks=all`.
+    let wants_store = cx.lacks_store && cx.config.defaults_to_safest;
+    let default_level = if wants_store { Level::Replicated } else { cx.default_level() };
+    let xadd_level = match cx.config.xadd_level {
+        XaddLevel::Replicated if !cx.is_alone => Level::Replicated,
+        XaddLevel::Replicated | XaddLevel::Durable => Level::Durable,
+        XaddLevel::Default => default_level,
+    };
     Traits {
         has_copies: cx.awaits_copies(),
         message_bytes_max: cx.config.payload_bytes_max,
-        xadd_replicated: cx.config.xadd_replicated && cx.pair_mode != Some(PairMode::Alone),
+        default_level,
+        xadd_level,
         is_standby: cx.phase() == Phase::StandingBy,
     }
 }

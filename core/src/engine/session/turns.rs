@@ -138,7 +138,7 @@ impl Turn {
             Next::Script(_) => {
                 if let Next::Script(script) = mem::replace(&mut self.next, Next::NeedMore) {
                     session.open_script(
-                        script.in_pair(cx.holds_changes()).within(cx.memory.limit(MemoryCategory::Clients)),
+                        script.holding_changes(cx.holds_changes()).within(cx.memory.limit(MemoryCategory::Clients)),
                     );
                 }
                 return NextInput::Answered;
@@ -171,7 +171,7 @@ impl Turn {
                 Request::Session { .. } => cx.phase() == Phase::Starting,
                 _ => false,
             };
-        let is_held = |request: &Request| request.is_change() || (cx.is_direct() && request.is_creation());
+        let is_held = |request: &Request| request.is_change() || (cx.replicates_durable() && request.is_creation());
         if cx.holds_changes() && may_run && is_held(self.request()) {
             return NextInput::Run(session.change(id, is_for_streams));
         }

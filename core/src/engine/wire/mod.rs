@@ -11,7 +11,7 @@ pub(crate) mod redis;
 pub use features::Features;
 pub(crate) use kafka::{count_forwardable, count_responses};
 
-use crate::engine::api::{Input, Reply, Request, SuspectedProducer};
+use crate::engine::api::{Input, Level, Reply, Request, SuspectedProducer};
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::RequestError;
 use crate::engine::scripts::Script;
@@ -106,16 +106,30 @@ pub(crate) struct UnservedRequest {
 }
 
 /// What a codec may need to know of its broker, beside the [`Limits`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Traits {
-    /// Requests that can't name a level wait for the copies.
+    /// Kafka's `acks=all` waits for the copies.
     pub(crate) has_copies: bool,
     /// The largest message of a topic without a limit of its own.
     pub(crate) message_bytes_max: u32,
-    /// The setting `--xadd-level`.
-    pub(crate) xadd_replicated: bool,
+    /// What the level `DEFAULT` stands for.
+    pub(crate) default_level: Level,
+    /// The level of XADD and EXEC.
+    pub(crate) xadd_level: Level,
     /// It is the standby of a pair.
     pub(crate) is_standby: bool,
+}
+
+impl Default for Traits {
+    fn default() -> Traits {
+        Traits {
+            has_copies: false,
+            message_bytes_max: 0,
+            default_level: Level::Durable,
+            xadd_level: Level::Durable,
+            is_standby: false,
+        }
+    }
 }
 
 /// The form of a reply, if the request wants another one than usual.

@@ -147,7 +147,7 @@ fn errors_say_what_to_do() {
         (words("XDEL s 5-1"), "BAD_REQUEST XDEL is not supported: single messages can't be removed"),
         (
             words("PUB orders safe x"),
-            "BAD_REQUEST the level must be ACCEPTED, WRITTEN, DURABLE or REPLICATED, not 'safe'; expected PUB [topic] <level> <value>",
+            "BAD_REQUEST the level must be ACCEPTED, WRITTEN, DURABLE, REPLICATED or DEFAULT, not 'safe'; expected PUB [topic] <level> <value>",
         ),
         (words("PUB"), "BAD_REQUEST an argument is missing, or is empty"),
         (

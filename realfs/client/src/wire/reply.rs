@@ -8,7 +8,7 @@ use crate::level::Level;
 /// the level that it has reached.
 ///
 /// `asked` is the level that the request named. It is reported where a newer broker names a level that this client doesn't
-/// know. Compare the two: with too few copies, `REPLICATED` is answered `DURABLE`.
+/// know.
 ///
 /// # Errors
 /// [`Error::Broker`] where the broker refused the request, so that nothing was stored. [`Error::Protocol`] where the line is no
@@ -57,7 +57,7 @@ pub(crate) fn number_and_level(text: &[u8], asked: Level) -> Option<(u64, Level)
 pub(crate) fn parse_level(word: &[u8], asked: Level) -> Option<Level> {
     let known = Level::ALL.into_iter().find(|level| level.as_str().as_bytes() == word);
     let could_be_a_level = !word.is_empty() && word.iter().all(|byte| byte.is_ascii_uppercase() || *byte == b'_');
-    known.or(could_be_a_level.then_some(asked))
+    known.or(could_be_a_level.then_some(asked.least()))
 }
 
 /// Reads a reply that begins with `start` from a line without its end. `parse` is given what follows `start`.

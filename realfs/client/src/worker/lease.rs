@@ -122,9 +122,9 @@ impl<'a> Lease<'a> {
         self.send(client, |client, log| {
             if results.parts() > 0 {
                 let mut transaction = results.clone();
-                let request = transaction.confirm(log, queue, &[offset]).encode(Level::Durable)?;
+                let request = transaction.confirm(log, queue, &[offset]).encode(Level::Default)?;
                 // Of a duplicate no part is done. Its id may be known from another job, so this one is still open.
-                if !now(client.0.try_commit(Level::Durable, &transaction, &request))?.duplicate {
+                if !now(client.0.try_commit(Level::Default, &transaction, &request))?.duplicate {
                     return Ok(());
                 }
             }

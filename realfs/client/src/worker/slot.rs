@@ -295,7 +295,7 @@ pub fn is_temporary(error: &Error) -> bool {
         || codes.into_iter().any(|code| error.is(code))
 }
 
-/// The same for a request that settles a job. It asks for `DURABLE`, so `NO_COPIES` comes from a pair that can't
+/// The same for a request that settles a job. It names no level, so `NO_COPIES` comes from a broker that can't
 /// replicate just now, and not from a setting that needs copies.
 pub(super) fn can_settle_later(error: &Error) -> bool {
     is_temporary(error) || error.is(Code::NoCopies)

@@ -185,8 +185,16 @@ impl Topic {
         Ok(())
     }
 
-    /// Fails unless the copies have every message of the input, also those that were left out. The operator removes the source next.
+    /// If the level needs copies, fails unless they have every message of the input, also those that were left out. The
+    /// operator removes the source next.
     pub(super) fn wait_for_copies(&mut self) -> Result<(), Failure> {
+        let level = match self.level {
+            Level::Default => self.reader.publisher.settled_client()?.force(Level::Default)?,
+            named => named,
+        };
+        if level < Level::Replicated {
+            return Ok(());
+        }
         for (partition, end) in &self.input_ends {
             self.reader.wait_for_copies(*partition, *end)?;
         }

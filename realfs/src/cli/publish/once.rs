@@ -9,7 +9,7 @@ use super::super::partitions;
 use super::super::positions::Ranges;
 use super::super::progress::{self, Unit};
 use super::outlet::Outlet;
-use plimsoll_client::{Code, Position, Publication, Publisher};
+use plimsoll_client::{Client, Code, Level, Position, Publication, Publisher};
 use ring::digest::{Context, SHA256};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -24,11 +24,12 @@ pub(super) struct StoredLines {
     pub(super) skipped: Skipped,
 }
 
-/// The lines that were not sent, because the topic has them. They are durable.
+/// The lines that were not sent, because the topic has them.
 #[derive(Default)]
 pub(super) struct Skipped {
     pub(super) count: u64,
-    pub(super) unreplicated: u64,
+    /// `None`: there are none.
+    pub(super) level: Option<Level>,
     pub(super) ranges: Ranges,
 }
 
@@ -75,7 +76,6 @@ impl StoredLines {
                 if found == producer && !once.has(line) {
                     *once.stored.entry(line / u64::BITS).or_default() |= 1 << (line % u64::BITS);
                     once.skipped.count += 1;
-                    once.skipped.unreplicated += u64::from(offset >= status.replicated.unwrap_or(0));
                     once.skipped.ranges.add(Position::new(logs[index].partition, offset), 1);
                     bar.inc(1);
                 }
@@ -88,6 +88,14 @@ impl StoredLines {
             ))),
             searched => searched.map(|()| (reader.publisher, once)),
         }
+    }
+
+    /// The stored lines are durable, but an earlier run may have failed to replicate them.
+    pub(super) fn await_level(&mut self, client: &mut Client, asked: Level) -> Result<(), Failure> {
+        if self.skipped.count > 0 {
+            self.skipped.level = Some(if asked > Level::Durable { client.force(asked)? } else { asked });
+        }
+        Ok(())
     }
 
     /// Publishes the message of this line, unless the topic has it.

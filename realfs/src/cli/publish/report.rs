@@ -25,17 +25,14 @@ pub(super) struct Report {
 impl Report {
     /// Counts skipped lines as if the broker had answered that they are duplicates.
     pub(super) fn add(&mut self, skipped: &Skipped) {
-        if skipped.count == 0 {
-            return;
-        }
+        let Some(level) = skipped.level else { return };
         if self.summary.stored == 0 || self.ranges.partitions() > 0 {
             self.ranges.extend(&skipped.ranges);
         }
         let summary = &mut self.summary;
-        let level = self.asked.min(if skipped.unreplicated > 0 { Level::Durable } else { Level::Replicated });
         summary.stored += skipped.count;
         summary.duplicates += skipped.count;
-        summary.below_level += if level < self.asked { skipped.unreplicated } else { 0 };
+        summary.below_level += if level < self.asked.least() { skipped.count } else { 0 };
         summary.level = Some(summary.level.map_or(level, |sent| sent.min(level)));
         if let Some((first, last)) = skipped.ranges.offsets() {
             summary.first_offset = Some(summary.first_offset.map_or(first, |sent| sent.min(first)));
@@ -58,7 +55,7 @@ impl Report {
         if let Some(level) = level.filter(|_| below_level > 0) {
             let (count, asked, level) = (messages(below_level), self.asked.as_str(), level.as_str());
             let advice = "too few copies answered in time; check the copies, and do not publish again";
-            complain("pub", format_args!("warning: NOT {asked}: {count} only {level}, because {advice}"));
+            complain("pub", format_args!("NOT {asked}: {count} only {level}, because {advice}"));
         }
         if before_failover > 0 {
             let count = messages(before_failover);

@@ -5,7 +5,7 @@ use super::deliver::Wanted;
 use super::fields::{Consumer, Destination, LeaseMs, Max, Offset, WaitMs, present};
 use super::form::Messages;
 use super::job_list::{self, JobList};
-use super::level::{Level, Strict, Warning};
+use super::level::{Level, Strict};
 use super::openapi::Json;
 use super::position::{Position, Target, Targets};
 use super::scope::{Scope, ScopeQuery};
@@ -86,8 +86,8 @@ struct Ack {
     #[serde(default)]
     #[schema(default = Level::default)]
     level: Level,
-    #[serde(default)]
-    strict: Strict,
+    #[serde(default, rename = "strict")]
+    _strict: Strict,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -95,24 +95,20 @@ pub(super) struct Acked {
     /// All messages below this offset are acknowledged
     committed: u64,
     level: Level,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    warning: Option<Warning>,
 }
 
 /// Acknowledge all messages of a partition up to one
 #[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/ack", request_body = Ack)]
 pub(super) async fn ack(call: Call) -> Result<Json<Acked>, Refusal> {
     call.refuse_in_query(&["level", "strict"])?;
-    let Ack { consumer, position, offset, level, strict } = call.body()?;
+    let Ack { consumer, position, offset, level, .. } = call.body()?;
     let target = Target::new(offset, position, "")?;
     let mut client = call.consumer(&consumer).await?;
     let (committed, reached) = match target {
         Target::Offset(offset) => client.ack_at(call.topic(), call.group(), offset, level.0).await?,
         Target::Position(position) => client.ack_position(call.topic(), call.group(), position, level.0).await?,
     };
-    let warning = level.check(reached, strict, "the acknowledgement")?;
-    Ok(Json::new(&Acked { committed, level: Level(reached), warning }))
+    Ok(Json::new(&Acked { committed, level: Level(reached) }))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -215,8 +211,8 @@ struct Confirm {
     #[serde(default)]
     #[schema(default = Level::default)]
     level: Level,
-    #[serde(default)]
-    strict: Strict,
+    #[serde(default, rename = "strict")]
+    _strict: Strict,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -228,24 +224,20 @@ pub(super) struct Confirmed {
     #[schema(nullable = false)]
     positions: Option<Vec<Position>>,
     level: Level,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    warning: Option<Warning>,
 }
 
 /// Say that reserved messages are done
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/confirm", request_body = Confirm)]
 pub(super) async fn confirm(call: Call) -> Result<Json<Confirmed>, Refusal> {
     call.refuse_in_query(&["level", "strict"])?;
-    let Confirm { consumer, positions, offsets, level, strict } = call.body()?;
+    let Confirm { consumer, positions, offsets, level, .. } = call.body()?;
     let targets = Targets::new(offsets, positions.as_deref(), "")?;
     let mut client = call.consumer(&consumer).await?;
     let reached = match &targets {
         Targets::Offsets(offsets) => client.confirm_at(call.topic(), call.group(), offsets, level.0).await?,
         Targets::Positions(jobs) => confirm_all_or_none(&call, &mut client, jobs, level.0).await?,
     };
-    let warning = level.check(reached, strict, "the confirmation")?;
-    Ok(Json::new(&Confirmed { confirmed: targets.into_offsets(), positions, level: Level(reached), warning }))
+    Ok(Json::new(&Confirmed { confirmed: targets.into_offsets(), positions, level: Level(reached) }))
 }
 
 /// A refusal must mean that nothing was done, so the jobs of several partitions need a transaction.
@@ -260,10 +252,7 @@ async fn confirm_all_or_none(
     }
     let mut transaction = Transaction::new();
     transaction.confirm_jobs(call.topic(), call.group(), jobs);
-    match client.commit(level, &transaction).await {
-        Ok(client::Committed { level, .. }) | Err(Error::CommittedBelowLevel { level, .. }) => Ok(level),
-        Err(error) => Err(error),
-    }
+    Ok(client.commit(level, &transaction).await?.level)
 }
 
 #[derive(Deserialize, ToSchema)]

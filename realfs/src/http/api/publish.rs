@@ -3,7 +3,7 @@
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
 use super::fields::{Priority, TimeMs, nulls, present};
-use super::level::{Level, Strict, Warning};
+use super::level::{Level, Strict};
 use super::openapi::{Json, schema};
 use super::position::Position;
 use super::scope::ScopeQuery;
@@ -78,8 +78,8 @@ struct ToPublish {
     #[serde(default)]
     #[schema(default = Level::default)]
     level: Level,
-    #[serde(default)]
-    strict: Strict,
+    #[serde(default, rename = "strict")]
+    _strict: Strict,
     /// `<producer>:<sequence>`. The topic stores a publish with the same id only once
     #[serde(default, deserialize_with = "id")]
     #[schema(value_type = String, pattern = "^[0-9]{1,19}:[0-9]{1,9}$")]
@@ -179,9 +179,6 @@ pub(super) struct Published {
     #[schema(nullable = false)]
     position: Option<Position>,
     level: Level,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    warning: Option<Warning>,
     /// The id was used before, so nothing was stored. The offset is that of the earlier publish
     duplicate: bool,
     /// How many messages were published together
@@ -210,7 +207,7 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u
 pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "key", "delay_ms", "at_ms"])?;
     let Object::<ToPublish>(request) = body::parse(&call.asked.body)?;
-    let ToPublish { level, strict, id, priority, .. } = request;
+    let ToPublish { level, id, priority, .. } = request;
     let is_batch = request.messages.is_some();
     let messages = request.into_messages()?;
     let path = |index| if is_batch { format!("messages[{index}].") } else { String::new() };
@@ -239,13 +236,11 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
     let scope = call.scope()?;
     let stored = call.actions().publish(level.0, encoded, |error| refusal(error, is_batch)).await?;
     let (partition, offset) = (stored.position.partition, stored.position.offset);
-    let subject = format!("the publish at offset {offset} of partition {partition}");
     Ok(Json::new(&Published {
         offset,
         partition: scope.show(partition),
         position: scope.show(Position(stored.position)),
         level: Level(stored.level),
-        warning: level.check(stored.level, strict, &subject)?,
         duplicate: stored.is_duplicate,
         count: is_batch.then_some(messages.len()),
     }))

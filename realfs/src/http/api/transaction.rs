@@ -3,7 +3,7 @@
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
 use super::fields::{Consumer, Name, Offset, Priority, TimeMs, Whole, nulls, only_field, present};
-use super::level::{Level, Strict, Warning};
+use super::level::{Level, Strict};
 use super::openapi::{Json, reference, schema};
 use super::position::{Position, Target, Targets};
 use super::publish::{IdempotencyKey, id, job};
@@ -26,8 +26,8 @@ struct Transaction {
     #[serde(default)]
     #[schema(default = Level::default)]
     level: Level,
-    #[serde(default)]
-    strict: Strict,
+    #[serde(default, rename = "strict")]
+    _strict: Strict,
     /// `<producer>:<sequence>`. A transaction with the same id is carried out only once. The topic of its first publish remembers the id
     #[serde(default, deserialize_with = "id")]
     #[schema(value_type = String, pattern = "^[0-9]{1,19}:[0-9]{1,9}$")]
@@ -123,9 +123,6 @@ pub(super) struct Transacted {
     /// One for each part, in their order. Empty for a duplicate
     results: Vec<PartResult>,
     level: Level,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    warning: Option<Warning>,
     /// The id was used before, so no part was done
     duplicate: bool,
 }
@@ -201,7 +198,7 @@ impl Part {
 #[utoipa::path(post, path = "/v1/transactions", params(IdempotencyKey, ScopeQuery), request_body = ToCommit)]
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "delay_ms", "at_ms"])?;
-    let Object(Transaction { consumer, level, strict, id, parts }) = body::parse(&call.asked.body)?;
+    let Object(Transaction { consumer, level, id, parts, .. }) = body::parse(&call.asked.body)?;
     let mut transaction = match call.id(id) {
         Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),
         // Some clients send the header with every request. Without a publish no topic remembers it, and a repetition is refused anyway.
@@ -213,11 +210,8 @@ pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
     parts.iter().enumerate().try_for_each(|(index, part)| part.add_to(&mut transaction, index))?;
     let scope = call.scope()?;
     let mut client = call.consumer(&consumer).await?;
-    let (reached, results, duplicate) = match client.commit(level.0, &transaction).await {
-        Ok(client::Committed { level, results, duplicate, .. })
-        | Err(Error::CommittedBelowLevel { level, results, duplicate, .. }) => (level, results, duplicate),
-        Err(error) => return Err(refusal(&error, &transaction, &parts)),
-    };
+    let client::Committed { level: reached, results, duplicate, .. } =
+        client.commit(level.0, &transaction).await.map_err(|error| refusal(&error, &transaction, &parts))?;
     Ok(Json::new(&Transacted {
         results: if duplicate {
             Vec::new()
@@ -225,7 +219,6 @@ pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
             part_results(&parts, &results, client.last_commit_partitions(), scope)
         },
         level: Level(reached),
-        warning: level.check(reached, strict, "the transaction")?,
         duplicate,
     }))
 }

@@ -245,7 +245,8 @@ fn p18_an_emptied_store_ends_the_relay_log() {
 
 #[test]
 fn the_flag_is_turned_on_and_off_one_machine_after_the_other() {
-    let mut site = Site::new([retaining(0), retaining(0)]);
+    let through_store = Config { replicates_directly: false, ..retaining(0) };
+    let mut site = Site::new([through_store.clone(), through_store]);
     let mut primary = 0;
     for (is_direct, promise) in [(true, PairPromise::Direct), (false, PairPromise::Store)] {
         for machine in [1 - primary, primary] {

@@ -45,6 +45,9 @@ commands! {
     /// Waits until all that the connection has published has reached a level.
     Force { level: Level } verb "FORCE", needs None, returns Level { Reply::Forced { level } => level };
 
+    /// The same without waiting for the copies, which get later steps only after these messages.
+    ForceOwnDisk verb "FORCE", needs None;
+
     /// Reads at most `max` messages from all topics together. Each topic needs the right to consume.
     Read { from: Vec<(TopicRef, ReadFrom)>, max: u64, wait_ms: u64, meta: bool }
         verb "READ", needs None, returns Messages { Reply::Messages { messages, .. } => messages };

@@ -167,7 +167,7 @@ impl Request {
         }
     }
 
-    /// Whether it creates a topic or a work queue. With direct replication that is a change too.
+    /// Whether it creates a topic or a work queue. In a pair that is a change too.
     pub(crate) fn is_creation(&self) -> bool {
         match self {
             Request::Topic { command: TopicCommand::Create { .. } | TopicCommand::ExtendQueue { .. }, .. }

@@ -203,8 +203,9 @@ impl Scheduling<'_> {
         if op.knows_partitions && partition.count() > 1 {
             self.cx.outbox.push(op.id, Output::Label(PartitionLabel::Index(partition.index())));
         }
-        let reply = PendingReply::Published { batch: None, since: op.received, asked: Level::Durable };
-        partition.log().wait(self.cx.awaited_level(Level::Durable), offset, op.id, reply);
+        let asked = self.cx.default_level();
+        let reply = PendingReply::Published { batch: None, since: op.received, asked };
+        partition.log().wait(self.cx.awaited_level(asked), offset, op.id, reply);
         Ok(Outcome::Pending)
     }
 

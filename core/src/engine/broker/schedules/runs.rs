@@ -9,7 +9,6 @@ use crate::engine::api::{Attributes, Body, Content, Level, Publish, TopicPartiti
 use crate::engine::broker::{BrokerTaskResult, capacity};
 use crate::engine::budget::meter;
 use crate::engine::commit_log::NotBegun;
-use crate::engine::context::PairMode;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::effect::FieldValue;
@@ -141,8 +140,7 @@ impl Scheduling<'_> {
 
     /// Publishes the run of the time `schedule.after_ms`.
     fn publish_due(&mut self, key: &ScheduleKey, schedule: Schedule) -> Result<(), NotBegun> {
-        let is_cut_off = self.cx.leader_lease.has_expired(self.cx.now()) && self.cx.pair_mode != Some(PairMode::Alone);
-        if is_cut_off || self.cx.lacks_store {
+        if self.cx.may_be_superseded() || self.cx.lacks_store {
             return Err(NotBegun::Refused(RequestError::new(Code::NoCopies, MAY_BE_SUPERSEDED)));
         }
         let job = job_of(key, &schedule.definition, schedule.after_ms, true);

@@ -132,10 +132,10 @@ impl Queue {
     /// The same for the journal up to and including the record `at`, which is not durable yet.
     pub(super) fn answer_when_safe(&self, cx: &mut Context, op: &Operation, at: Offset) {
         let answer = if cx.awaits_copies() && !op.is_held_change {
-            PendingReply::Confirmed { count: 0 }
+            PendingReply::Confirmed { count: 0, named: Some(Level::Replicated) }
         } else {
             cx.outbox.push(op.id, Output::Held(Reply::Confirmed { count: 0, level: None }));
-            PendingReply::Held
+            PendingReply::held(op)
         };
         self.log().wait(Level::Durable, at, op.id, answer);
         cx.pump_soon(self.key());

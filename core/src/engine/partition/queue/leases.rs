@@ -55,8 +55,8 @@ impl Queue {
         if any {
             offsets.retain(|offset| self.share.is_unconfirmed(*offset));
             // The earlier confirmation may not be replicated yet.
-            if offsets.is_empty() && cx.is_direct() {
-                cx.answer_at(level.map(|_| Level::Durable), ReplyAt::confirmed(op.id, 0));
+            if offsets.is_empty() && cx.awaits_replication(level) {
+                cx.answer_at(level, ReplyAt::confirmed(op.id, 0));
                 return Ok(Outcome::Pending);
             }
             if offsets.is_empty() {
@@ -67,8 +67,8 @@ impl Queue {
         }
         let Some(at) = self.append_confirmation(cx, &offsets, None)? else { return Ok(self.journal.wait_for_room(cx)) };
         let count = offsets.len() as u64;
-        let answer = if level.is_some_and(|level| level.definition().needs_copies) {
-            PendingReply::Confirmed { count }
+        let answer = if level.unwrap_or(cx.default_level()).definition().needs_copies {
+            PendingReply::Confirmed { count, named: level }
         } else {
             cx.outbox.push(op.id, Output::Held(confirmed(count)));
             PendingReply::Held

@@ -56,7 +56,7 @@ impl Queue {
         match appended {
             JournalAppend::At(at) => {
                 cx.outbox.push(op.id, Output::Held(Reply::Promoted { count: 1 }));
-                self.log().wait(Level::Durable, Offset(at), op.id, PendingReply::Held);
+                self.log().wait(Level::Durable, Offset(at), op.id, PendingReply::held(op));
                 self.changed(cx, topic);
                 Ok(Outcome::Pending)
             }

@@ -105,7 +105,7 @@ impl Queue {
             return Ok(self.journal.wait_for_room(cx));
         };
         cx.outbox.push(op.id, Output::Held(Reply::Done));
-        self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
+        self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
         self.note_cancelled(cx, topic, &offsets);
         Ok(Outcome::Pending)
     }

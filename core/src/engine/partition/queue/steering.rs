@@ -48,7 +48,7 @@ impl Queue {
         }
         let Some(at) = self.record_move(cx, topic, to, to)? else { return Ok(self.journal.wait_for_room(cx)) };
         cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
-        self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
+        self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
         self.changed(cx, topic);
         Ok(Outcome::Pending)
     }

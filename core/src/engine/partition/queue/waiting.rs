@@ -74,7 +74,7 @@ impl Queue {
             return Ok(self.journal.wait_for_room(cx));
         };
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
-        self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
+        self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
         offsets.iter().for_each(|offset| _ = self.share.finish_by(*offset, Some(at)));
         self.note_finished(cx, topic, at);
         self.note_cancelled(cx, topic, &offsets);

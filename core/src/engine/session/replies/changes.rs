@@ -1,4 +1,4 @@
-//! In a pair, holds the replies to [changes](crate::engine::api::change) until these are replicated (P19).
+//! With copies, holds the replies to [changes](crate::engine::api::change) until these are replicated (P19).
 //!
 //! Such a reply is in its slot like any other, and is only not sent. So the next requests of the connection run
 //! meanwhile, and all changes of a pipeline wait at the same time.
@@ -69,7 +69,7 @@ impl Replies {
     /// Stores the reply of a script.
     pub(in crate::engine::session) fn end_script(&mut self, cx: &Context, number: u64, finished: ScriptResult) {
         self.answer_with(number, finished.reply);
-        let waits = if finished.is_creation { cx.is_direct() } else { cx.holds_changes() };
+        let waits = if finished.is_creation { cx.replicates_durable() } else { cx.holds_changes() };
         if let Some(fallback) = finished.fallback.filter(|_| waits) {
             self.changes.add(number, fallback);
         }

@@ -1,9 +1,8 @@
 //! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
 
-use crate::engine::api::{Level, Reply};
+use crate::engine::api::Reply;
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::group_type::GroupType;
-use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
 
@@ -239,11 +238,6 @@ impl Failure {
 
     pub(super) fn of_config(reason: String) -> Failure {
         Failure::new(INVALID_CONFIG, RequestError::invalid_config(reason).sentence)
-    }
-
-    /// A response can't name a lower level than was asked for.
-    pub(super) fn of_level(code: i16, reached: Level) -> Failure {
-        Failure::new(code, format!("it is {}, but too few copies have it", reached.as_str()))
     }
 }
 

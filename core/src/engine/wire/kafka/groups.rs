@@ -22,15 +22,7 @@ async fn run_for_group(exchange: &Exchange, request: Request) -> Outcome<Reply> 
     {
         return Err(Failure::new(INVALID_GROUP_ID, ""));
     }
-    // The whole response waits for the copies then.
-    let is_held = exchange.client.is_in_pair() && request.is_change();
-    match exchange.run(request, Failure::of_group).await? {
-        reply if is_held => Ok(reply),
-        Reply::Published { level, .. } | Reply::Confirmed { level: Some(level), .. } if level < exchange.safest => {
-            Err(Failure::of_level(COORDINATOR_NOT_AVAILABLE, level))
-        }
-        reply => Ok(reply),
-    }
+    exchange.run(request, Failure::of_group).await
 }
 
 /// Those that the client may see. One that has only configs is `Dead`.

@@ -3,7 +3,7 @@
 use super::groups::{check_id, group_command};
 use super::prelude::*;
 use crate::engine::api::{
-    AcknowledgeType, Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, TopicIdPartition, command,
+    AcknowledgeType, Acknowledgement, AcquireLimits, SessionView, ShareCommand, TopicIdPartition, command,
 };
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::names;
@@ -115,12 +115,7 @@ impl SessionRequest {
     pub(super) async fn await_acknowledgements(&mut self, exchange: &Exchange) {
         for _ in 0..core::mem::take(&mut self.unanswered) {
             let (index, result) = exchange.client.next().await;
-            self.acknowledged[index as usize - 1].1 = match checked(result, of_acknowledgement) {
-                Ok(Reply::Confirmed { level: Some(level), .. }) if level < exchange.safest => {
-                    Err(Failure::of_level(KAFKA_STORAGE_ERROR, level))
-                }
-                result => result.map(drop),
-            };
+            self.acknowledged[index as usize - 1].1 = checked(result, of_acknowledgement).map(drop);
         }
     }
 

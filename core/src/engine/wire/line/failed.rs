@@ -43,7 +43,7 @@ pub(super) fn read_with(
     limits: Limits,
 ) -> Option<Result<FailedJobsRequest, RequestError>> {
     let scope = if features.partitions { DeadLetterScope::AllLogs } else { DeadLetterScope::Unpartitioned };
-    VERBS.iter().find(|verb| verb.is(name)).map(|verb| words(Words { verb, rest }, scope, limits))
+    VERBS.iter().find(|verb| verb.is(name)).map(|verb| words(Words::new(verb, rest), scope, limits))
 }
 
 fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result<FailedJobsRequest, RequestError> {

@@ -16,7 +16,7 @@ pub(super) static VERBS: [Verb; 2] = [
 
 /// `None`: it is another verb.
 pub(in crate::engine::wire) fn read(name: &[u8], rest: &[u8]) -> Option<Result<JobQuery, RequestError>> {
-    let words = Words { verb: VERBS.iter().find(|verb| verb.is(name))?, rest };
+    let words = Words::new(VERBS.iter().find(|verb| verb.is(name))?, rest);
     Some(if words.verb.name == "IDS" { id_texts(words) } else { query(words) })
 }
 

@@ -18,7 +18,7 @@ pub(super) static VERBS: [Verb; 2] = [
 
 /// `None`: it is another verb.
 pub(in crate::engine::wire) fn read(name: &[u8], rest: &[u8]) -> Option<Result<TransactionRequest, RequestError>> {
-    VERBS.iter().find(|verb| verb.is(name)).map(|verb| command(&mut Words { verb, rest }))
+    VERBS.iter().find(|verb| verb.is(name)).map(|verb| command(&mut Words::new(verb, rest)))
 }
 
 fn command(words: &mut Words<'_>) -> Result<TransactionRequest, RequestError> {

@@ -13,7 +13,7 @@ pub(super) static VERB: Verb = Verb { name: "KAFKAUSERS", usage: "KAFKAUSERS" };
 
 /// `None`: it is another verb. `with_cause`: the connection has asked for the causes of errors.
 pub(super) fn read(name: &[u8], rest: &[u8], with_cause: bool) -> Option<Result<Script, RequestError>> {
-    VERB.is(name).then(|| Words { verb: &VERB, rest }.end().map(|()| script(with_cause)))
+    VERB.is(name).then(|| Words::new(&VERB, rest).end().map(|()| script(with_cause)))
 }
 
 fn script(with_cause: bool) -> Script {

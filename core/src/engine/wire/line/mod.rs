@@ -49,7 +49,7 @@ use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::wire::features::{
     CAUSES, DUPLICATES, ENABLE, Features, GUARDED_QUEUES, JOB_DETAILS, PARTITIONS, RUN_TIMES, TRANSACTIONS, WORKER,
 };
-use crate::engine::wire::{Codec, Form, Limits, Next};
+use crate::engine::wire::{Codec, Form, Limits, Next, Traits};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -78,11 +78,12 @@ pub(super) fn has_verb(name: &[u8]) -> bool {
 pub(super) fn publish(
     verb: &'static Verb,
     words: &[u8],
+    default_level: Level,
     body: Body,
     limits: &Limits,
     last_topic: &mut LastTopic,
 ) -> Result<Request, RequestError> {
-    let awaited = PendingPublish::read(Words { verb, rest: words }, body.len(), limits, last_topic)?;
+    let awaited = PendingPublish::read(Words { verb, rest: words, default_level }, body.len(), limits, last_topic)?;
     awaited.with(body, limits)
 }
 
@@ -97,6 +98,8 @@ pub(crate) struct LineCodec {
     is_inner: bool,
     last_topic: LastTopic,
     features: Features,
+    /// What the level `DEFAULT` stands for.
+    default_level: Level,
 }
 
 /// What the input begins with.
@@ -163,6 +166,10 @@ impl Codec for LineCodec {
     fn set_limits(&mut self, limits: Limits) {
         self.limits = limits;
     }
+
+    fn set_traits(&mut self, traits: Traits) {
+        self.default_level = traits.default_level;
+    }
 }
 
 impl LineCodec {
@@ -175,6 +182,7 @@ impl LineCodec {
             is_inner: false,
             last_topic: LastTopic::default(),
             features: Features::default(),
+            default_level: Level::Durable,
         }
     }
 
@@ -277,17 +285,18 @@ impl LineCodec {
             }
         };
         if let Some(rest) = behind_pub(head) {
-            let checked = publish::head(rest, &mut self.last_topic).and_then(|(topic, level, payload)| {
-                let begin = head_length - payload.len();
-                // More likely the payload was forgotten.
-                if length == begin {
-                    let sentence =
-                        "the payload is missing; nothing was stored; PUBN with 0 bytes publishes an empty one";
-                    return Err(RequestError::new(Code::Empty, sentence));
-                }
-                publish::check_size(&Attributes::default(), length - begin, &self.limits)?;
-                Ok((topic, level, begin))
-            });
+            let checked =
+                publish::head(rest, &mut self.last_topic, self.default_level).and_then(|(topic, level, payload)| {
+                    let begin = head_length - payload.len();
+                    // More likely the payload was forgotten.
+                    if length == begin {
+                        let sentence =
+                            "the payload is missing; nothing was stored; PUBN with 0 bytes publishes an empty one";
+                        return Err(RequestError::new(Code::Empty, sentence));
+                    }
+                    publish::check_size(&Attributes::default(), length - begin, &self.limits)?;
+                    Ok((topic, level, begin))
+                });
             return Some(match checked {
                 Ok((topic, level, begin)) => {
                     input.skip(begin);
@@ -311,7 +320,7 @@ impl LineCodec {
             return Some(Next::Broken(http()));
         }
         if let Some(words) = with_body(line) {
-            return self.line_with_body(words);
+            return self.line_with_body(Words { default_level: self.default_level, ..words });
         }
         if mem::take(&mut self.quiet) {
             return Some(Next::Refused(no_quiet()));
@@ -352,7 +361,8 @@ impl LineCodec {
             return Some(script.map_or_else(Next::Refused, Next::Script));
         }
         let may_have_positions = self.features.partitions && rest.contains(&b':');
-        Some(match if may_have_positions { positions::request(verb, rest) } else { verbs::request(verb, rest) } {
+        let read = if may_have_positions { positions::request } else { verbs::request };
+        Some(match read(verb, rest, self.default_level) {
             Ok(request) => Next::Request(request),
             Err(error) if verb.is_empty() || has_verb(verb) => Next::Refused(error),
             Err(error) => Next::Refused(RequestError::new(ErrorKind::UnknownVerb, error.sentence)),
@@ -391,8 +401,15 @@ impl LineCodec {
 
     /// Reads the body of a transaction.
     fn parts(&self, level: Level, body: &Body) -> Result<Request, RequestError> {
-        let (mut inner, mut input) =
-            (LineCodec { is_inner: true, features: self.features, ..LineCodec::new(self.limits) }, Input::default());
+        let (mut inner, mut input) = (
+            LineCodec {
+                is_inner: true,
+                features: self.features,
+                default_level: self.default_level,
+                ..LineCodec::new(self.limits)
+            },
+            Input::default(),
+        );
         body.pieces().iter().for_each(|piece| input.push(piece.clone()));
         transaction::body(level, || {
             let next = (!input.is_empty()).then(|| inner.next_with_reply(&mut input));

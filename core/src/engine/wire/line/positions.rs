@@ -2,7 +2,7 @@
 
 use super::verbs;
 use super::words::split_position;
-use crate::engine::api::Request;
+use crate::engine::api::{Level, Request};
 use crate::engine::error::{Code, RequestError};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -33,9 +33,9 @@ const VERBS: [(&str, Offsets); 14] = [
 ];
 
 /// Takes the partitions out of the line, and reads the rest as usual.
-pub(super) fn request(verb: &[u8], rest: &[u8]) -> Result<Request, RequestError> {
+pub(super) fn request(verb: &[u8], rest: &[u8], default_level: Level) -> Result<Request, RequestError> {
     let Some(&(_, offsets)) = VERBS.iter().find(|(name, _)| verb.eq_ignore_ascii_case(name.as_bytes())) else {
-        return verbs::request(verb, rest);
+        return verbs::request(verb, rest, default_level);
     };
     let (mut line, mut indexes) = (Vec::with_capacity(rest.len() + 1), Vec::new());
     let mut words_after_topic = 0;
@@ -55,7 +55,7 @@ pub(super) fn request(verb: &[u8], rest: &[u8]) -> Result<Request, RequestError>
         line.push(b' ');
         line.extend_from_slice(word);
     }
-    let request = verbs::request(verb, &line)?;
+    let request = verbs::request(verb, &line, default_level)?;
     if indexes.iter().all(Option::is_none) {
         return Ok(request);
     }

@@ -62,21 +62,25 @@ pub(super) fn behind_pub(line: &[u8]) -> Option<&[u8]> {
 
 /// Splits the text after `PUB ` into topic, level and payload. They are separated by exactly one space: any further
 /// spaces belong to the payload.
-pub(super) fn head<'a>(rest: &'a [u8], last: &mut LastTopic) -> Result<(TopicRef, Level, &'a [u8]), RequestError> {
+pub(super) fn head<'a>(
+    rest: &'a [u8],
+    last: &mut LastTopic,
+    default_level: Level,
+) -> Result<(TopicRef, Level, &'a [u8]), RequestError> {
     let (mut word, mut rest) = split_word(rest);
     let mut topic = None;
     if let Some(name) = word.strip_prefix(b"@") {
         topic = last.or_new(name, Form::Escaped)?;
         (word, rest) = split_word(rest);
     }
-    Ok((topic, level(&VERBS[0], word)?, rest))
+    Ok((topic, level(&VERBS[0], word, default_level)?, rest))
 }
 
 /// The words of a line, if its verb has a body.
 pub(super) fn with_body(line: &[u8]) -> Option<Words<'_>> {
     let (name, rest) = split_word(line);
     let verb = VERBS[1..].iter().chain([&transaction::VERB]).find(|verb| verb.is(name))?;
-    Some(Words { verb, rest })
+    Some(Words::new(verb, rest))
 }
 
 fn is_batch(verb: &Verb) -> bool {
@@ -200,7 +204,7 @@ fn batch(
         if has_attributes {
             let bytes = rest.sized().ok_or_else(cut_off)?;
             let text = rest.joined(bytes);
-            described = ParsedAttributes::read(&mut Words { verb, rest: &text }, false)?;
+            described = ParsedAttributes::read(&mut Words::new(verb, &text), false)?;
         }
         let bytes = rest.sized().ok_or_else(cut_off)?;
         (described.check_nulls(bytes).and_then(|()| check_size(&described.attributes, bytes, limits)))

@@ -298,7 +298,7 @@ static VERBS: [(Verb, Read); 51] = [
         Ok(command::Worker { name, token, creates_queues }.into())
     }),
     (Verb { name: "FORCE", usage: "FORCE [DURABLE|REPLICATED]" }, |words| {
-        let level = words.level_if_any()?.unwrap_or(Level::Durable);
+        let level = words.level_if_any()?.unwrap_or(words.default_level);
         if !level.definition().needs_force {
             return Err(words.wrong(format_args!("{} needs no force", level.as_str())));
         }
@@ -311,11 +311,15 @@ static VERBS: [(Verb, Read); 51] = [
 ];
 
 /// Reads a request from its verb and the rest of its line.
-pub(in crate::engine::wire) fn request(name: &[u8], rest: &[u8]) -> Result<Request, RequestError> {
+pub(in crate::engine::wire) fn request(
+    name: &[u8],
+    rest: &[u8],
+    default_level: Level,
+) -> Result<Request, RequestError> {
     let Some((verb, read)) = VERBS.iter().find(|(verb, _)| verb.is(name)) else {
         return Err(unknown_verb(name));
     };
-    let mut words = Words { verb, rest };
+    let mut words = Words { verb, rest, default_level };
     let request = read(&mut words)?;
     words.end()?;
     Ok(request)

@@ -25,6 +25,9 @@ pub const SKIPPED_BYTES_MAX: u64 = 1 << 30;
 /// and headers.
 pub const LINE_BYTES_BESIDE_PAYLOAD: u32 = 4096;
 
+/// In place of a level, this word leaves the choice to the broker (`--default-level`).
+const DEFAULT_LEVEL: &str = "DEFAULT";
+
 #[inline]
 pub(super) fn line_bytes_max(limits: &Limits) -> usize {
     limits.payload_bytes_max as usize + LINE_BYTES_BESIDE_PAYLOAD as usize
@@ -66,6 +69,8 @@ impl Verb {
 pub(super) struct Words<'a> {
     pub(super) verb: &'static Verb,
     pub(super) rest: &'a [u8],
+    /// What the level `DEFAULT` stands for.
+    pub(super) default_level: Level,
 }
 
 /// What `id=` says.
@@ -76,6 +81,11 @@ pub(super) struct PublishId {
 }
 
 impl<'a> Words<'a> {
+    /// For words that name no level.
+    pub(super) fn new(verb: &'static Verb, rest: &'a [u8]) -> Words<'a> {
+        Words { verb, rest, default_level: Level::Durable }
+    }
+
     pub(super) fn next(&mut self) -> Option<&'a [u8]> {
         let begin = self.rest.iter().position(|byte| *byte != b' ')?;
         let (word, rest) = split_word(&self.rest[begin..]);
@@ -210,7 +220,7 @@ impl<'a> Words<'a> {
 
     pub(super) fn level(&mut self) -> Result<Level, RequestError> {
         let word = self.next().unwrap_or_default();
-        level(self.verb, word)
+        level(self.verb, word, self.default_level)
     }
 
     pub(super) fn level_if_any(&mut self) -> Result<Option<Level>, RequestError> {
@@ -219,7 +229,7 @@ impl<'a> Words<'a> {
 
     /// Whether the next word is a level.
     pub(super) fn is_at_level(&self) -> bool {
-        self.clone().next().is_some_and(|word| parse_level(word).is_some())
+        self.clone().next().is_some_and(|word| parse_level(word, self.default_level).is_some())
     }
 
     /// Takes the next word if it is this one.
@@ -393,15 +403,15 @@ pub(super) fn parse_time(word: &[u8]) -> Option<i64> {
 
 /// A level in upper or lower case. [`Level::parse`] takes only upper case: in RESP, `durable` can be the name of a topic.
 #[inline]
-fn parse_level(word: &[u8]) -> Option<Level> {
-    Level::ALL.into_iter().find(|level| level.as_str().as_bytes().eq_ignore_ascii_case(word))
+fn parse_level(word: &[u8], default_level: Level) -> Option<Level> {
+    let named = Level::ALL.into_iter().find(|level| level.as_str().as_bytes().eq_ignore_ascii_case(word));
+    named.or_else(|| word.eq_ignore_ascii_case(DEFAULT_LEVEL.as_bytes()).then_some(default_level))
 }
 
-pub(super) fn level(verb: &Verb, word: &[u8]) -> Result<Level, RequestError> {
-    Level::parse(word).or_else(|| parse_level(word)).ok_or_else(|| {
-        let (last, others) = Level::ALL.split_last().expect("there are levels");
-        let others = others.iter().map(|level| level.as_str()).collect::<Vec<_>>().join(", ");
-        let levels = format_args!("{others} or {}", last.as_str());
+pub(super) fn level(verb: &Verb, word: &[u8], default_level: Level) -> Result<Level, RequestError> {
+    Level::parse(word).or_else(|| parse_level(word, default_level)).ok_or_else(|| {
+        let named = Level::ALL.map(Level::as_str).join(", ");
+        let levels = format_args!("{named} or {DEFAULT_LEVEL}");
         if word.is_empty() {
             verb.wrong(format_args!("the level ({levels}) is missing"))
         } else {

@@ -153,7 +153,13 @@ pub(super) struct Commands {
 
 impl Commands {
     pub(super) fn new(limits: Limits, connection: u64) -> Commands {
-        let dialect = Dialect { version: 2, connection, greets: false, xadd_level: Level::Durable };
+        let dialect = Dialect {
+            version: 2,
+            connection,
+            greets: false,
+            xadd_level: Level::Durable,
+            default_level: Level::Durable,
+        };
         Commands {
             limits,
             dialect,
@@ -293,8 +299,9 @@ impl Commands {
             }));
         }
         self.line.clear();
-        let published = read(&mut self.line, command, strings)
-            .and_then(|body| line::publish(verb, &self.line, body, &self.limits, &mut self.last_topic));
+        let published = read(&mut self.line, command, strings).and_then(|body| {
+            line::publish(verb, &self.line, self.dialect.default_level, body, &self.limits, &mut self.last_topic)
+        });
         if self.line.capacity() > LINE_BYTES_KEPT {
             self.line = Vec::new();
         }
@@ -391,7 +398,7 @@ fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) 
             }
             Err(error) => out.refusal(&error),
         }))),
-        None => Ok(ParsedCommand::Request(line::request(name, &line)?)),
+        None => Ok(ParsedCommand::Request(line::request(name, &line, dialect.default_level)?)),
     }
 }
 
@@ -400,7 +407,7 @@ fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestError> {
     // An error must not show the word: it can be a part of a password.
     word(&mut line, user).map_err(|error| RequestError::new(error.kind, "this can't be the name of a user"))?;
     line.extend_from_slice(password);
-    line::request(b"AUTH", &line)
+    line::request(b"AUTH", &line, Level::Durable)
 }
 
 fn number(line: &mut Vec<u8>, number: usize) {

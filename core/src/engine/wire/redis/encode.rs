@@ -109,6 +109,8 @@ pub(super) struct Dialect {
     pub(super) greets: bool,
     /// The level that a reply to XADD or EXEC stands for.
     pub(super) xadd_level: Level,
+    /// What the level `DEFAULT` stands for.
+    pub(super) default_level: Level,
 }
 
 impl Dialect {

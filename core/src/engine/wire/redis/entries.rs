@@ -4,7 +4,6 @@ use super::encode::{Dialect, Write};
 use super::fields;
 use super::form::StreamForm;
 use crate::engine::api::{Item, Messages, Reply};
-use alloc::format;
 use alloc::vec::Vec;
 use core::ops::Range;
 
@@ -82,12 +81,6 @@ impl Dialect {
     /// Appends the reply to a command for streams that is a single request.
     pub(super) fn encode_for_stream(&self, out: &mut Vec<u8>, reply: &Reply, form: &StreamForm) {
         match (reply, form) {
-            (Reply::Published { offset, level, .. }, StreamForm::Id) if *level < self.xadd_level => {
-                not_replicated(out, &format!("the message is stored as {offset}-1"));
-            }
-            (Reply::Committed { level, .. }, StreamForm::Executed(_)) if *level < self.xadd_level => {
-                not_replicated(out, "the transaction is carried out");
-            }
             (Reply::Published { offset, .. }, StreamForm::Id) => out.id(*offset),
             (Reply::Confirmed { count, .. }, StreamForm::Number) => out.integer(*count),
             (Reply::Committed { results: Some(results), .. }, StreamForm::Executed(adds)) => {
@@ -104,14 +97,4 @@ impl Dialect {
             _ => self.encode(out, reply),
         }
     }
-}
-
-/// An id would say that the copies have the message (P18).
-#[cold]
-fn not_replicated(out: &mut Vec<u8>, what_is_done: &str) {
-    let sentence = format!(
-        "{what_is_done}, but the copies have not got it in time, so a takeover can lose it; if you send it again, it \
-         can be stored twice"
-    );
-    out.error("NOT_REPLICATED", &sentence);
 }

@@ -19,7 +19,7 @@ mod kafka_transactions;
 mod multi;
 mod streams;
 
-use crate::engine::api::{Content, Input, Level, Publish, Reply, Request};
+use crate::engine::api::{Content, Input, Publish, Reply, Request};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::journal::PENDING_CEILING;
 use crate::engine::wire::line::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, parse_number, quoted};
@@ -131,7 +131,8 @@ impl Codec for RedisCodec {
     }
 
     fn set_traits(&mut self, traits: Traits) {
-        self.commands.dialect.xadd_level = if traits.xadd_replicated { Level::Replicated } else { Level::Durable };
+        self.commands.dialect.xadd_level = traits.xadd_level;
+        self.commands.dialect.default_level = traits.default_level;
     }
 }
 

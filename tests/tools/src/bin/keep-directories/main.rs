@@ -390,7 +390,10 @@ fn write_urgent(client: &mut Connection) {
     say(client, "OPEN @urgent#1 call start concurrency=3 rate=100 rate-period-ms=1000");
     say(client, "PUBN @urgent DURABLE 4 id=call-1 priority=1\nfire");
     say(client, "WORKER name=caller token=17\nRESERVE @urgent#1 call 1 10000 3600000\nWORKER");
-    say(client, "SCHEDULE @urgent yearly set cron=0%209%201%201%20* zone=Europe/Berlin overlap=skip key=k value=review");
+    say(
+        client,
+        "SCHEDULE @urgent yearly set cron=0%209%201%201%20* zone=Europe/Berlin overlap=skip key=k value=review",
+    );
     say(client, "SCHEDULE @urgent yearly run\nSCHEDULE @urgent yearly pause");
 }
 

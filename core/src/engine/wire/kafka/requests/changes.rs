@@ -36,7 +36,7 @@ pub(super) fn unless_validating(exchange: &mut Exchange, validate_only: bool) {
 }
 
 async fn run(exchange: &mut Exchange, code: i16, handle: impl AsyncFnOnce(&mut Exchange) -> Option<()>) -> Option<()> {
-    if exchange.client.is_in_pair() {
+    if exchange.client.holds_changes() {
         exchange.response.begin_twin(Replacement::new(&MAY_MEAN_DONE, code, NOT_REPLICATED));
     }
     handle(exchange).await?;

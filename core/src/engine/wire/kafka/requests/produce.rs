@@ -105,7 +105,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
                 Err(failure) => finish(exchange, &mut parts[number - 1], Err(failure)),
             }
             while let Some((number, reply)) = exchange.client.finished() {
-                finish(exchange, &mut parts[number as usize - 1], result_of_append(reply, &level));
+                finish(exchange, &mut parts[number as usize - 1], result_of_append(reply));
             }
             exchange.client.pause(2 * meter::bytes(bytes.len().min(1 << 20))).await;
         }
@@ -114,7 +114,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange.client.set_memory_usage(exchange.memory());
     for _ in 0..parts.iter().filter(|part| part.result.is_none()).count() {
         let (number, reply) = exchange.client.next().await;
-        finish(exchange, &mut parts[number as usize - 1], result_of_append(reply, &level));
+        finish(exchange, &mut parts[number as usize - 1], result_of_append(reply));
         exchange.next_entry().await;
     }
     // The batch may be meant for an earlier transaction. A client that still waits repeats it on a new connection.
@@ -295,7 +295,7 @@ async fn check(
     }
 }
 
-fn result_of_append(reply: Result<Reply, RequestError>, wanted: &Outcome<Level>) -> Outcome<AppendResult> {
+fn result_of_append(reply: Result<Reply, RequestError>) -> Outcome<AppendResult> {
     // A transaction's batch needs the coordinator, but not all producers try again after a coordinator's errors.
     let for_producer = |failure: Failure| match failure.code {
         COORDINATOR_LOAD_IN_PROGRESS | COORDINATOR_NOT_AVAILABLE => {
@@ -303,11 +303,7 @@ fn result_of_append(reply: Result<Reply, RequestError>, wanted: &Outcome<Level>)
         }
         _ => failure,
     };
-    let appended = <command::Append as Command>::output(checked(reply, Failure::of_topic).map_err(for_producer)?);
-    if !wanted.as_ref().is_ok_and(|wanted| appended.level >= *wanted) {
-        return Err(Failure::of_level(NOT_ENOUGH_REPLICAS_AFTER_APPEND, appended.level));
-    }
-    Ok(appended)
+    Ok(<command::Append as Command>::output(checked(reply, Failure::of_topic).map_err(for_producer)?))
 }
 
 fn finish(exchange: &mut Exchange, part: &mut PartitionBatch, mut result: Outcome<AppendResult>) {
