@@ -95,6 +95,8 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
         "A damaged topic is not served."),
     (&["CORRUPT_RECORD reason=…"], Error,
         "A reader met damage (P7)."),
+    (&["JOBS_REMOVED topic=… queue=… jobs=… reason=…"], Error,
+        "The topic's own [retention](retention.md#unfinished-jobs) has removed jobs that this queue had not finished."),
     (&["SCHEDULED_REMOVED topic=… group=… messages=…"], Warning,
         "Jobs were removed before they were due. Each becomes a `GAP` at its time."),
     (&["DEAD_LETTERS_WAIT topic=… reason=…"], Warning,

@@ -63,6 +63,41 @@ fn every_way_to_publish_can_be_for_later() {
 }
 
 #[test]
+fn a_purge_says_how_many_unfinished_jobs_it_takes_and_needs_a_yes() {
+    let broker = Broker::start(&[]);
+    broker.ok("queue create q");
+    broker.ok("pub done");
+    broker.ok("queue work q --count 1 --exec cat");
+    broker.ok("pub later --delay 1h");
+    broker.ok("pub cancelled b c");
+    broker.ok("queue cancel q 2");
+    assert_eq!(broker.ok("topic purge default 1"), "topic default begins at 1\n");
+    broker.ends("topic purge default 3", 2, "this removes 1 unfinished job of queue q; confirm with --yes");
+    broker.ends("topic purge default end", 2, "this removes 3 unfinished jobs of queue q; confirm with --yes");
+    assert_eq!(broker.json("status")[0]["start"], 1);
+    let out = broker.ok("topic purge default end --yes");
+    assert_eq!(out, "topic default begins at 5\nremoved 3 unfinished jobs of queue q\n");
+    assert!(!broker.ok("status").contains("has lost"));
+}
+
+#[test]
+fn p12_status_shows_the_jobs_that_retention_spares_and_those_that_it_has_removed() {
+    let broker = Broker::start(&["--retain-age", "100ms"]);
+    let await_status = |text: &str| {
+        let begun = Instant::now();
+        while !broker.ok("status").contains(text) {
+            assert!(begun.elapsed() < Duration::from_secs(30), "{}", broker.ok("status"));
+            thread::sleep(Duration::from_millis(50));
+        }
+    };
+    broker.ok("queue create q");
+    broker.ok("pub a b");
+    await_status("retention waits for");
+    broker.ok("topic alter default --retain-age 100ms");
+    await_status("topic default has lost 2 unfinished jobs");
+}
+
+#[test]
 fn a_bad_time_or_one_id_for_many_stores_nothing() {
     let broker = Broker::start(&[]);
     for (flags, told) in [

@@ -95,6 +95,7 @@ mod tail_copy;
 mod topic_owner;
 mod transactions;
 mod turns;
+mod unfinished_jobs;
 mod watermark;
 mod witnesses;
 mod world;

@@ -195,6 +195,8 @@ fn p12_a_flipped_bit_changes_no_setting_and_a_lost_file_removes_nothing_until_th
     assert_eq!(served(&disk), served(&whole));
     let mut k = Kafka::on(disk, config());
     k.expect("ALTER @jobs retain-ms=default", "ALTERED jobs");
+    // The broker's default spares its jobs.
+    k.expect("DELETE @jobs work", "DELETED …");
     k.h.advance_ms(5000);
     k.expect("READ @jobs 0 99", "GAP 0 12 | END 0");
 }

@@ -31,6 +31,7 @@ mod positions;
 mod progress;
 mod provisioned;
 mod publish;
+mod purge;
 mod queue;
 mod record;
 mod repair;

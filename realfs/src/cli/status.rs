@@ -7,11 +7,10 @@ use super::pair;
 use super::partitions::{Owners, ServedLogs, merge_rows};
 use super::shown::Shown;
 use super::table::{Column, Table, When};
-use super::topic::retains_consumed;
 use super::topic_names;
 use super::transactions::{self, Blocker, duration_cell};
 use crate::ages::value;
-use plimsoll_client::{Client, Code, Error, Measured, TopicStatus};
+use plimsoll_client::{Client, Error, Measured, TopicStatus};
 use plimsoll_core::engine::copies::PairPromise;
 use plimsoll_core::engine::pair::PairStatus;
 use std::collections::BTreeMap;
@@ -28,7 +27,7 @@ Examples:
 All offsets are exclusive ends: durable 15 means that messages 0 to 14 survive a power loss. If damage was found in closed segments, \
 the column `damaged` counts them (plimsoll scrub). --wide adds: segments; groups; how often the log was forced since the broker started, \
 and how long a force takes; how many segments were packed, how many bytes that has freed, and how often it failed; bytes that were not \
-checked since the start. The last columns name the groups and work queues that --retain-consumed waits for, and the \
+checked since the start. The last columns name the groups and work queues that retention waits for, and the \
 oldest of Kafka's transactions that readers wait for (plimsoll transactions).
 
 The row of a topic with several partitions has their sums. --json has an object for each partition.")]
@@ -88,7 +87,8 @@ fn status(args: &Args) -> Result<(), Failure> {
             true => Owners::default(),
             false => Owners::ask(client, topics.iter().map(|log| log.topic.as_str()))?,
         };
-        let holders = retention_holders(client, &topics, &owners)?;
+        let metrics = visible_metrics(client)?;
+        let (holders, losses) = (retention_holders(&metrics, &owners), removed_jobs(&metrics, &topics));
         let mut blockers = BTreeMap::<String, Vec<Blocker>>::new();
         for blocker in transactions::blockers(client)? {
             blockers.entry(owners.topic_of(&blocker.log).to_owned()).or_default().push(blocker);
@@ -99,7 +99,8 @@ fn status(args: &Args) -> Result<(), Failure> {
         let topics = merge_rows(topics, |log| log.topic.clone(), add);
         let holders_of = |topic: &TopicStatus| holders.get(&topic.topic).map_or(&[][..], Vec::as_slice);
         let blockers_of = |topic: &TopicStatus| blockers.get(&topic.topic).map_or(&[][..], Vec::as_slice);
-        let notes = if args.topic.is_none() { broker_notes(client)? } else { weakened_promise(client)? };
+        let mut notes = if args.topic.is_none() { broker_notes(&metrics) } else { weakened_promise(&metrics) };
+        notes.extend(losses);
         if args.shown.json {
             for line in &notes {
                 eprintln!("plimsoll status: {line}");
@@ -145,26 +146,41 @@ fn visible_metrics(client: &mut Client) -> Result<Vec<Measured>, Error> {
 }
 
 /// A line if a pair refuses, serves alone or lacks its store, because that concerns every topic.
-fn weakened_promise(client: &mut Client) -> Result<Vec<String>, Error> {
-    match pair::status_in(&visible_metrics(client)?).and_then(|pair| pair.promise) {
+fn weakened_promise(all: &[Measured]) -> Vec<String> {
+    match pair::status_in(all).and_then(|pair| pair.promise) {
         Some(promise @ (PairPromise::WithoutStore | PairPromise::Refusing | PairPromise::Alone)) => {
-            Ok(vec![promise.description().to_owned()])
+            vec![promise.description().to_owned()]
         }
-        _ => Ok(Vec::new()),
+        _ => Vec::new(),
     }
 }
 
+/// A line for each of these logs whose own retention has removed unfinished jobs.
+fn removed_jobs(all: &[Measured], logs: &[TopicStatus]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for of in all {
+        let (Some(log), Some(count)) = (value(of, "topic"), value(of, "removed_jobs_total")) else { continue };
+        if count != "0" && logs.iter().any(|shown| shown.topic == log) {
+            let jobs = if count == "1" { "job" } else { "jobs" };
+            lines.push(format!(
+                "topic {} has lost {count} unfinished {jobs} to its own retention; use --retain-consumed in its place",
+                escape::text(log)
+            ));
+        }
+    }
+    lines
+}
+
 /// Lines about the pair, and for each copy that the broker does not use.
-fn broker_notes(client: &mut Client) -> Result<Vec<String>, Error> {
-    let all = visible_metrics(client)?;
-    let pair = pair::status_in(&all);
+fn broker_notes(all: &[Measured]) -> Vec<String> {
+    let pair = pair::status_in(all);
     let mut lines: Vec<String> =
         pair.iter().flat_map(describe_pair).map(|line| escape::text(line).to_string()).collect();
     for copy in all.iter().filter(|of| of.scope == "copy" && value(of, "left_out") == Some("1")) {
         let name = escape::text(value(copy, "directory").unwrap_or_default());
         lines.push(format!("the copy {name} is left out; the last line COPY_LEFT_OUT or COPY_LOST says what to do"));
     }
-    Ok(lines)
+    lines
 }
 
 fn describe_pair(pair: &PairStatus) -> Vec<String> {
@@ -236,25 +252,9 @@ fn holders_cell(holders: &[String]) -> String {
     }
 }
 
-/// The groups and work queues that `retain-consumed` waits for, by topic. They are among the metrics, which not every
-/// user may see. So these are asked for only if a topic has that setting.
-fn retention_holders(
-    client: &mut Client,
-    topics: &[TopicStatus],
-    owners: &Owners,
-) -> Result<BTreeMap<String, Vec<String>>, Error> {
-    let (mut holders, mut is_needed) = (BTreeMap::<String, Vec<String>>::new(), false);
-    for topic in topics.iter().filter(|topic| topic.start < topic.durable) {
-        if retains_consumed(client, &topic.topic)? {
-            is_needed = true;
-            break;
-        }
-    }
-    let all = match is_needed.then(|| client.metrics()) {
-        Some(Err(error)) if error.is(Code::Denied) => Vec::new(),
-        Some(all) => all?,
-        None => Vec::new(),
-    };
+/// The groups and work queues that retention waits for, by topic.
+fn retention_holders(all: &[Measured], owners: &Owners) -> BTreeMap<String, Vec<String>> {
+    let mut holders = BTreeMap::<String, Vec<String>>::new();
     for of in all.iter().filter(|of| value(of, "holds_retention") == Some("1")) {
         if let (Some(topic), Some(name)) = (value(of, "topic"), value(of, &of.scope)) {
             let names = holders.entry(owners.topic_of(topic).into()).or_default();
@@ -263,7 +263,7 @@ fn retention_holders(
             }
         }
     }
-    Ok(holders)
+    holders
 }
 
 const COLUMNS: [Column<TopicStatus>; 16] = [

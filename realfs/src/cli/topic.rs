@@ -3,9 +3,8 @@
 use super::connection::{Connection, topic_name};
 use super::escape;
 use super::failure::{Failure, complain, exit_code, output, say};
-use super::partitions;
 use super::place::each_partition;
-use super::positions::MessageName;
+use super::purge::{PurgeArgs, purge};
 use super::table::Table;
 use super::topic_names;
 use super::topic_settings::{Flag, flags};
@@ -82,20 +81,6 @@ struct ShowArgs {
     connection: Connection,
 }
 
-/// Remove all messages before an offset. They can't be restored
-#[derive(clap::Args, Debug)]
-struct PurgeArgs {
-    /// The topic
-    #[arg(value_name = "TOPIC", value_parser = topic_name, add = topic_names::completer())]
-    topic: String,
-    /// The first message that stays: an offset, a position such as 2:17, or `end` to remove the durable messages of
-    /// all partitions
-    #[arg(value_name = "BEFORE", value_parser = before)]
-    before: Before,
-    #[command(flatten)]
-    connection: Connection,
-}
-
 /// Delete a topic with all its messages, or one of its groups
 #[derive(clap::Args, Debug)]
 struct DeleteArgs {
@@ -110,21 +95,6 @@ struct DeleteArgs {
     yes: bool,
     #[command(flatten)]
     connection: Connection,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Before {
-    Message(MessageName),
-    End,
-}
-
-fn before(text: &str) -> Result<Before, String> {
-    match text {
-        "end" => Ok(Before::End),
-        _ => {
-            text.parse().map(Before::Message).map_err(|_| "write an offset, a position such as 2:17, or end".to_owned())
-        }
-    }
 }
 
 /// The `name=value` words of a request, made from flags.
@@ -297,7 +267,7 @@ fn warn_of_missing_groups(client: &mut Client, topic: &str) -> Result<(), Error>
     Ok(())
 }
 
-pub(super) fn retains_consumed(client: &mut Client, topic: &str) -> Result<bool, Error> {
+fn retains_consumed(client: &mut Client, topic: &str) -> Result<bool, Error> {
     let settings = client.settings(Some(topic))?;
     Ok(settings.iter().any(|(name, value, _)| name == "retain-consumed" && value == "yes"))
 }
@@ -327,38 +297,6 @@ fn show(args: &ShowArgs) -> Result<(), Failure> {
     let mut out = output();
     table.print(&mut out)?;
     Ok(out.flush()?)
-}
-
-fn purge(args: &PurgeArgs) -> Result<(), Failure> {
-    let mut client = args.connection.connect()?;
-    let logs = partitions::logs(&mut client, &args.topic)?;
-    if matches!(args.before, Before::End) && logs.len() > 1 {
-        let mut whole = args.connection.connect()?.with_partitions();
-        // One request, so that a pair waits for its store only once.
-        if whole.has_partitions()? {
-            whole.purge_all(Some(&args.topic))?;
-            for log in &logs {
-                say(format_args!("topic {} begins at {}", log.name, client.status(Some(&log.name))?.start))?;
-            }
-            return Ok(());
-        }
-    }
-    let mut cuts = Vec::new();
-    match args.before {
-        Before::Message(name) => cuts.push((name.log(&args.topic, &logs)?, name.offset)),
-        Before::End => {
-            for log in &logs {
-                cuts.push((log, client.status(Some(&log.name))?.durable));
-            }
-        }
-    }
-    // A closed output must not leave some partitions unpurged.
-    let mut printed = Ok(());
-    for (log, before) in cuts {
-        let start = client.purge(Some(&log.name), before)?;
-        printed = printed.and_then(|()| say(format_args!("topic {} begins at {start}", log.name)));
-    }
-    printed
 }
 
 fn delete(args: &DeleteArgs) -> Result<(), Failure> {

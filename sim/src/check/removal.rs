@@ -166,7 +166,9 @@ fn protector(history: &History, log: usize, offset: u64, entry: LogEntry, disk: 
     let batch = &history.batches[history.messages[entry.message].batch];
     match history.plan_of(log).retention {
         Retention::Everything | Retention::Reject => Some("no policy removes it".into()),
-        Retention::ByAge => (history.forward_ms < batch.made_forward_ms + RETAIN_MS).then(|| "it is too young".into()),
+        Retention::ByAge if history.forward_ms < batch.made_forward_ms + RETAIN_MS => Some("it is too young".into()),
+        Retention::ByAge if history.plan_of(log).inherits_age => waiting_queue(history, log, offset, entry, disk),
+        Retention::ByAge => None,
         Retention::ByBytes => {
             (bytes_max(history, log, offset + 1, disk) < RETAIN_BYTES).then(|| "too little is left".into())
         }
@@ -192,6 +194,12 @@ fn waiting_consumer(history: &History, log: usize, offset: u64, entry: LogEntry,
             return Some(format!("the group {} has not read it", group.name()));
         }
     }
+    waiting_queue(history, log, offset, entry, disk)
+}
+
+/// Which work queue has existed since before the message was published, and has not finished it.
+fn waiting_queue(history: &History, log: usize, offset: u64, entry: LogEntry, disk: &SimDisk) -> Option<String> {
+    let (known, since) = (&history.logs[log], history.batches[history.messages[entry.message].batch].made);
     for queue in Queue::ALL {
         if !known.cells.may_be(Cell::QueueExists(queue), NONE, since)
             && !known.cells.may_be(Cell::Done(queue, offset), YES, since)

@@ -201,7 +201,7 @@ fn on_topic(topic: &str, plan: TopicPlan, op: TopicOp) -> String {
                 Retention::Reject => format!(" capacity-bytes={CAPACITY_BYTES}"),
             };
             let retain_ms = if plan.retention == Retention::ByAge { RETAIN_MS } else { 0 };
-            let retention = format!(" retain-ms={retain_ms}{retention}");
+            let retention = if plan.inherits_age { retention } else { format!(" retain-ms={retain_ms}{retention}") };
             let TopicPlan { partitions, tombstone_ms, compact_max_lag_ms, roll_ms, .. } = plan;
             let compact = match plan.compacts {
                 true => format!("with-retention tombstone-ms={tombstone_ms} compact-max-lag-ms={compact_max_lag_ms}"),

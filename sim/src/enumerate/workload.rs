@@ -100,6 +100,7 @@ pub(super) const OPERATOR: ClientId = 6;
 pub(super) const KEEPS_ALL: TopicPlan = TopicPlan {
     partitions: 1,
     retention: Retention::Everything,
+    inherits_age: false,
     compacts: false,
     tombstone_ms: 0,
     compact_max_lag_ms: 0,

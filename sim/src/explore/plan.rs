@@ -320,9 +320,12 @@ impl Plan {
             (Some(RecordRule::Uncompressed), self.with(Feature::Compression, 1)),
         ];
         let packs = dice.percent("packs", self.with(Feature::Packing, 80));
+        let partitions = dice.weighted("partitions", &[(1, 2), (2, partitions), (3, partitions / 2)]);
+        let retention = if packs { Retention::Unconsumed } else { dice.weighted("retains", &policies) };
         TopicPlan {
-            partitions: dice.weighted("partitions", &[(1, 2), (2, partitions), (3, partitions / 2)]),
-            retention: if packs { Retention::Unconsumed } else { dice.weighted("retains", &policies) },
+            partitions,
+            retention,
+            inherits_age: retention == Retention::ByAge && dice.percent_aside("inherits its age", 60),
             compacts: dice.percent("compacts", self.with(Feature::Compaction, 80)),
             tombstone_ms: dice.pick("tombstone ms", &[0, 20, 1000]),
             compact_max_lag_ms: dice.pick("compact max lag ms", &[0, 0, 500]),

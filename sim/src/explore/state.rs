@@ -12,6 +12,7 @@ use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::history::History;
 use crate::history::call::{Limits, Moment, Outcome};
+use crate::history::log::RETAIN_MS;
 use crate::machine::{Machine, Reach, SimLink, Store};
 use crate::mutant::{Mutant, Mutation};
 use crate::promise::Broken;
@@ -250,6 +251,9 @@ impl World {
         let mut history = History::default();
         history.has_store = plan.has_store;
         (history.topics, history.padding_bytes) = (plan.draw_topics(&mut dice), config.pad_forces.into());
+        if history.topics.iter().any(|topic| topic.plan.inherits_age) {
+            config.topic_defaults.set(Setting::RetainMs, Some(RETAIN_MS as u64));
+        }
         history.has_total_capacity = config.total_capacity_bytes > 0;
         let has_queues = plan.with(Feature::Jobs, 1) + plan.with(Feature::Queues, 1) > 0;
         history.has_lasting_leases = dice.percent_aside("leases outlast a restart", if has_queues { 50 } else { 0 });

@@ -28,6 +28,8 @@ pub(crate) enum Retention {
 pub(crate) struct TopicPlan {
     pub(crate) partitions: usize,
     pub(crate) retention: Retention,
+    /// Its `retain-age` is the broker's default, which spares unfinished jobs.
+    pub(crate) inherits_age: bool,
     pub(crate) compacts: bool,
     pub(crate) tombstone_ms: u64,
     pub(crate) compact_max_lag_ms: u64,

@@ -141,7 +141,7 @@ impl Interface for Cli {
     }
 
     fn purge(&mut self, topic: &str) {
-        self.run(&format!("topic purge {topic} end"));
+        self.run(&format!("topic purge {topic} end --yes"));
     }
 
     fn find_time(&mut self, topic: &str, time_ms: i64) -> Vec<Position> {

@@ -366,9 +366,10 @@ struct OfTopic {
     below_replicated: u64,
     keeps_everything: bool,
     priorities: u32,
+    removed_jobs: u64,
 }
 
-static TOPIC: [MetricRow<OfTopic>; 23] = [
+static TOPIC: [MetricRow<OfTopic>; 24] = [
     row("start_offset", Gauge, "Offset of the first message that is still there", |of| number(of.status.start)),
     row("durable_offset", Gauge, "All messages below this offset are durable", |of| {
         number(of.status.marks[Level::Durable])
@@ -435,9 +436,12 @@ static TOPIC: [MetricRow<OfTopic>; 23] = [
         "Publishes since the start that asked for less than REPLICATED, and so can be missing after a takeover",
         |of| number(of.below_replicated),
     ),
+    row("removed_jobs_total", Counter, "Unfinished jobs that its own retention has removed since the start", |of| {
+        number(of.removed_jobs)
+    }),
 ];
 
-const HOLDS_RETENTION: &str = "1 if retain-consumed waits for it, because no other consumer is further behind, else 0";
+const HOLDS_RETENTION: &str = "1 if retention waits for it, because no other consumer is further behind, else 0";
 
 static GROUP: [MetricRow<(GroupStatus, bool)>; 5] = [
     row("committed_offset", Gauge, "All messages below this offset are acknowledged", |of| number(of.0.committed)),
@@ -584,6 +588,7 @@ impl MetricCollector {
             below_replicated: partition.publishes_below_replicated(),
             keeps_everything: partition.log().has_no_retention() && partition.compaction().is_none(),
             priorities: partition.priority().map_or(0, |_| partition.count()),
+            removed_jobs: partition.removed_jobs(),
         };
         self.add(&TOPIC_SCOPE, &[name], &TOPIC, &whole);
         let (log, (groups, left_out)) = (partition.log(), partition.measured_groups(cx));
@@ -593,8 +598,10 @@ impl MetricCollector {
             let group = (status, holds_retention);
             self.add(&GROUP_SCOPE, &[name, &unescape(&group.0.group)], &GROUP, &group);
         }
+        let first_spared = log.first_spared_job();
         for QueueReport { status, dead_letters, longest_ms, slow, details } in queues {
-            let holds_retention = log.is_retention_held_at(status.confirmed);
+            let holds_retention = log.is_retention_held_at(status.confirmed)
+                || first_spared.is_some_and(|first| status.confirmed <= first);
             if let Some(priority) = partition.priority() {
                 let labels = [&*unescape(partition.topic_name()), &unescape(&status.group), &priority.to_string()];
                 self.add(&PRIORITY_SCOPE, &labels, &PRIORITY, &status.ready);

@@ -195,6 +195,9 @@ impl Log {
 
     /// The error if retention would remove a message before it is due.
     fn outlives(&self, publish: &Publish, retain_ms: u64) -> Option<RequestError> {
+        if self.rules.spares_jobs.retain_ms && self.retention.first_unfinished.is_some() {
+            return None;
+        }
         let now_ms = self.io.now().wall_ms;
         let wait_ms = publish.content.due().time_ms(now_ms)?.abs_diff(now_ms);
         (wait_ms >= retain_ms).then(|| {
@@ -361,6 +364,9 @@ impl Log {
         }
         // A message that is larger than the whole capacity never fits.
         if self.drops_oldest() && size <= capacity {
+            if !self.can_drop(over) {
+                return Some(Admission::Refused(full_of_jobs(&self.identity.name, capacity)));
+            }
             self.drop_oldest(over);
             // The client that has to wait could be the reader itself.
             if self.delays_removal() && over <= capacity / 2 {
@@ -468,6 +474,15 @@ fn too_large(topic: &str, bytes: usize, max: u64) -> RequestError {
          raise its max-message-bytes"
     );
     RequestError::new(Code::TooLarge, sentence)
+}
+
+#[cold]
+fn full_of_jobs(topic: &str, capacity: u64) -> RequestError {
+    let sentence = format!(
+        "topic {topic} has reached its capacity-bytes of {capacity}, and the broker's on-full spares its unfinished \
+         jobs; nothing of the message was stored; let workers finish them, or raise it"
+    );
+    RequestError::new(Code::OverCapacity, sentence)
 }
 
 pub(crate) fn only_for_commits() -> RequestError {

@@ -141,7 +141,7 @@ impl LogHandle {
         (log.segments.iter().take(segments).map(|segment| log.closed_on_disk(segment.end)).sum(), segments)
     }
 
-    /// The segment at this index, if it has messages.
+    /// The segment at this index, if it has messages and no job that must be spared.
     pub(crate) fn droppable(&self, at: usize) -> Option<DroppableSegment> {
         let log = self.borrow();
         let segment = log.segments.get(at)?;
@@ -154,7 +154,7 @@ impl LogHandle {
         let segment_bytes = if is_active { 0 } else { log.closed_on_disk(segment.end) };
         let active_bytes = if is_active || is_last { log.active_on_disk() } else { 0 };
         let (newest_ms, bytes) = (segment.index.time_max_ms(), segment_bytes + active_bytes);
-        (next > segment.base).then_some(DroppableSegment { newest_ms, bytes })
+        (next > segment.base && log.may_drop_below(next)).then_some(DroppableSegment { newest_ms, bytes })
     }
 
     /// Asks for the removal of all segments up to and including the one at this index. If that is the active one, it is

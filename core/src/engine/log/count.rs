@@ -48,6 +48,11 @@ impl LogHandle {
 }
 
 impl MessageCounts {
+    /// Also counts the messages from this offset up to the log start. Their segments must not be removed yet.
+    pub(crate) fn including_removed_from(self, start: Offset) -> MessageCounts {
+        MessageCounts { start: start.0, ..self }
+    }
+
     /// The offsets in the range, less those that are removed or hidden. It is never too low.
     ///
     /// A segment knows how many messages it has lost, but not which, and only once this process has read it. So it can

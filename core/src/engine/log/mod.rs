@@ -212,7 +212,8 @@ impl LogParts {
         name: &str,
         toml: &TopicToml,
     ) -> LogParts {
-        let policy = defaults::policy(name, &toml.settings_in_force(), config);
+        let own = toml.settings_in_force();
+        let policy = defaults::policy(name, &own, config);
         LogParts {
             io,
             config: config.clone(),
@@ -220,7 +221,7 @@ impl LogParts {
             name: name.into(),
             dir: layout::topic(name),
             id: toml.log_id,
-            rules: Rules::of_named(name, &policy, config),
+            rules: Rules::of_named(name, &policy, &own, config),
         }
     }
 

@@ -16,6 +16,8 @@
 //!
 //! From step 1 on, the new start is written with every slot. So it never goes back, whatever fails.
 //!
+//! A policy that the topic only inherits from the broker stops at the segment with the first unfinished job.
+//!
 //! The policies wait at the first record of an open transaction. `PURGE` and `drop-oldest` can't wait that long, so
 //! a transaction that loses records to them is aborted (P24). No reader could get the messages of other producers
 //! after its first record, so `drop-oldest` gives these a short *reprieve*, in all partitions of that transaction.
@@ -27,8 +29,9 @@ use crate::engine::format::layout;
 use crate::engine::format::producers::{self, ClosedSegment};
 use crate::engine::io::{Io, StorageError};
 use crate::engine::log::age::Ages;
+use crate::engine::log::rules::SparesJobs;
 use crate::engine::log::{Log, LogHandle, Roll, Segment, dedup};
-use crate::engine::units::Instant;
+use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::mem;
@@ -67,6 +70,9 @@ pub(super) struct Retention {
     /// Every group and work queue has acknowledged everything below this offset. `None`: there are none. The topic
     /// keeps this up to date.
     pub(super) consumed: Option<u64>,
+    /// Every work queue has durably finished the jobs below this offset. `None`: there are no queues. The topic keeps
+    /// this up to date.
+    pub(super) first_unfinished: Option<u64>,
     /// The clients that wait for a `PURGE`, each with the offset that the log start must reach.
     pub(super) purges: Vec<(u64, OperationId)>,
     /// Those that run, sorted by their ends. A transaction has at most one.
@@ -177,6 +183,23 @@ impl LogHandle {
         lowest.is_some_and(|lowest| position <= lowest && lowest < log.durable())
     }
 
+    /// Whether a policy waits for unfinished jobs.
+    pub(crate) fn spares_jobs(&self) -> bool {
+        self.borrow().rules.spares_jobs != SparesJobs::default()
+    }
+
+    /// Every work queue has durably finished the jobs below this offset. `None`: there are no queues.
+    pub(crate) fn set_first_unfinished(&self, first: Option<Offset>) {
+        self.borrow_mut().retention.first_unfinished = first.map(|offset| offset.0);
+    }
+
+    /// The first unfinished job, if `retain-age` or `retain-bytes` would have removed it and spares it.
+    pub(crate) fn first_spared_job(&self) -> Option<u64> {
+        let log = self.borrow();
+        let first = log.retention.first_unfinished.filter(|_| self.spares_jobs())?.max(log.start());
+        (first < log.start_by_policies(log.io.now(), false, SparesJobs::default())).then_some(first)
+    }
+
     /// Time has passed: closes the active segment if it has taken messages for too long, if all its messages are too
     /// old, or if one must be compacted.
     pub(crate) fn age(&self, now: Now) {
@@ -261,6 +284,10 @@ impl Log {
     /// The log start that the policies allow: the oldest segments are removed as long as any policy wants that. The
     /// active segment always stays, unless it `is_closing`.
     fn policy_start(&self, now: Now, is_closing: bool) -> u64 {
+        self.start_by_policies(now, is_closing, self.rules.spares_jobs)
+    }
+
+    fn start_by_policies(&self, now: Now, is_closing: bool, spares: SparesJobs) -> u64 {
         let bytes_kept = self.rules.retain_bytes;
         // This runs for every ACK. Most topics have no policy, and some have many segments.
         if bytes_kept.is_none() && self.rules.retain_ms.is_none() && !self.rules.retain_consumed {
@@ -276,8 +303,9 @@ impl Log {
             let next = self.segments.get(at + 1).map(|next| next.base).or(is_closing.then_some(self.next()));
             let Some(next) = next.filter(|next| *next > segment.base) else { break };
             bytes -= segment.end;
-            let goes = bytes_kept.is_some_and(|kept| bytes >= kept)
-                || self.is_too_old(&mut ages, at)
+            let has_jobs = self.has_unfinished_job_below(next);
+            let goes = (bytes_kept.is_some_and(|kept| bytes >= kept) && !(has_jobs && spares.retain_bytes))
+                || (self.is_too_old(&mut ages, at) && !(has_jobs && spares.retain_ms))
                 || consumed.is_some_and(|consumed| next <= consumed);
             if !goes || first_unstable.is_some_and(|first| first < next) {
                 break;
@@ -287,6 +315,23 @@ impl Log {
         start.max(self.start())
     }
 
+    /// Whether a job below this offset may be unfinished. Those that are certain to be removed don't count.
+    fn has_unfinished_job_below(&self, end: u64) -> bool {
+        let kept_from = self.retention.wanted.max(self.retention.recorded);
+        self.retention.first_unfinished.is_some_and(|first| first.max(kept_from) < end)
+    }
+
+    /// Whether `drop-oldest` may remove the messages below this offset.
+    pub(super) fn may_drop_below(&self, end: u64) -> bool {
+        !(self.rules.spares_jobs.drops_oldest && self.has_unfinished_job_below(end))
+    }
+
+    /// Whether `drop-oldest` can free so many bytes without a job that it spares.
+    pub(super) fn can_drop(&self, bytes: u64) -> bool {
+        let droppable = self.segments.closed().take_while(|(_, next)| self.may_drop_below(next.base));
+        self.may_drop_below(self.next()) || droppable.map(|(segment, _)| segment.end).sum::<u64>() >= bytes
+    }
+
     /// Whether `retain-age` keeps no message of the segment at this index.
     fn is_too_old(&self, ages: &mut Ages<'_>, at: usize) -> bool {
         self.rules.retain_ms.is_some_and(|retain_ms| ages.newest_ms(at) > retain_ms as i64)
@@ -294,8 +339,11 @@ impl Log {
 
     /// Asks for the removal of the oldest segments, until this many bytes are free. If that takes the active segment
     /// too, it is closed first: every message in it is forced, and every DURABLE publish is answered, before it is
-    /// removed.
+    /// removed. If it takes a job that must be spared, nothing is removed.
     pub(super) fn drop_oldest(&mut self, bytes: u64) {
+        if !self.can_drop(bytes) {
+            return;
+        }
         let (mut freed, mut start) = (0, self.start());
         for (segment, next) in self.segments.closed() {
             if freed >= bytes {

@@ -5,7 +5,7 @@ use crate::engine::api::Level;
 use crate::engine::config::Config;
 use crate::engine::format::layout;
 use crate::engine::log::dedup::Window;
-use crate::engine::settings::{Policy, Setting};
+use crate::engine::settings::{Policy, Setting, Settings};
 
 /// For a topic they come from its settings, for a journal from the configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -30,6 +30,8 @@ pub(crate) struct Rules {
     pub(crate) capacity_bytes: Option<u64>,
     /// If there is no room for a new message, the oldest ones are removed. `false`: the new one is refused.
     pub(crate) drops_oldest: bool,
+    /// Which of the rules above remove no unfinished job.
+    pub(crate) spares_jobs: SparesJobs,
     /// How many publishes are remembered, and for how long.
     pub(crate) dedup: Window,
     /// Consumers get only messages that have reached this level.
@@ -37,6 +39,14 @@ pub(crate) struct Rules {
     /// The largest message that a client may publish, in bytes. 0: clients may not publish.
     pub(crate) message_bytes_max: u64,
     pub(crate) takes_empty_values: bool,
+}
+
+/// A rule spares unfinished jobs if the topic only inherits it from the broker (P12).
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct SparesJobs {
+    pub(crate) retain_ms: bool,
+    pub(crate) retain_bytes: bool,
+    pub(crate) drops_oldest: bool,
 }
 
 /// Messages that no request waits for are forced when one of these limits is reached, or when the log is idle for a
@@ -50,20 +60,21 @@ pub(crate) struct Flush {
 }
 
 impl Rules {
-    /// For the topic of this name, or for the commit log, which has no settings.
-    pub(crate) fn of_named(name: &str, policy: &Policy, config: &Config) -> Rules {
+    /// For the topic of this name, or for the commit log, which has no settings. `own`: what the topic was told.
+    pub(crate) fn of_named(name: &str, policy: &Policy, own: &Settings, config: &Config) -> Rules {
         match name {
             layout::COMMIT_LOG => Rules::of_commit_log(config),
             layout::KAFKA_COMMITS | layout::KAFKA_ACCESS | layout::SCHEDULES => {
                 // Commits may exceed the total capacity as a journal may, and only closed segments are compacted.
                 let segment_bytes = config.segment_bytes.min(config.journal_bytes);
-                Rules { segment_bytes, message_bytes_max: 0, ..Rules::of_topic(policy, config) }
+                Rules { segment_bytes, message_bytes_max: 0, ..Rules::of_topic(policy, own, config) }
             }
-            _ => Rules::of_topic(policy, config),
+            _ => Rules::of_topic(policy, own, config),
         }
     }
 
-    fn of_topic(policy: &Policy, config: &Config) -> Rules {
+    fn of_topic(policy: &Policy, own: &Settings, config: &Config) -> Rules {
+        let is_inherited = |setting| policy.bound(setting).is_some() && own.get(setting).is_none();
         let interval_ns = policy.bound(Setting::FlushIntervalMs).map(|ms| ms * 1_000_000);
         let messages = policy.bound(Setting::FlushMessages);
         Rules {
@@ -77,6 +88,11 @@ impl Rules {
             compact_max_lag_ms: policy.bound(Setting::Compact).and(policy.bound(Setting::CompactMaxLagMs)),
             capacity_bytes: policy.bound(Setting::CapacityBytes),
             drops_oldest: policy.get(Setting::OnFull) == 1,
+            spares_jobs: SparesJobs {
+                retain_ms: is_inherited(Setting::RetainMs),
+                retain_bytes: is_inherited(Setting::RetainBytes),
+                drops_oldest: is_inherited(Setting::OnFull),
+            },
             dedup: Window::new(policy, config),
             visible: if policy.get(Setting::Visible) == 1 { Level::Replicated } else { Level::Durable },
             message_bytes_max: policy.bound(Setting::MaxMessageBytes).unwrap_or(config.payload_bytes_max.into()),
@@ -99,6 +115,7 @@ impl Rules {
             compact_max_lag_ms: None,
             capacity_bytes: None,
             drops_oldest: false,
+            spares_jobs: SparesJobs::default(),
             dedup: Window::NONE,
             visible: Level::Durable,
             message_bytes_max: 0,

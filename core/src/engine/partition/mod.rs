@@ -15,6 +15,7 @@
 //! | `log_set.rs`, `rotation.rs` | requests for all partitions of a topic |
 //! | `priorities.rs` | partitions as priorities |
 //! | `jobs.rs` | what scripts need of work queues |
+//! | `unfinished.rs` | retention and unfinished jobs |
 //! | `removal.rs` | deletion |
 //! | `upkeep.rs` | what maintenance and replication need |
 //! | `committing.rs` | what the commit log needs |
@@ -53,6 +54,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod topic;
+mod unfinished;
 mod upkeep;
 mod visibility;
 
@@ -96,6 +98,7 @@ use queues::Queues;
 use reading::Reads;
 use settings::{Alteration, Alterations};
 use topic::PartitionState;
+use unfinished::RemovedJobs;
 
 /// The memory for a group (P13).
 const GROUP_BYTES: u64 = 640;
@@ -120,6 +123,7 @@ pub(crate) struct Partition {
     queues: Queues,
     /// See `missing_queues.rs`.
     missing_queues: Vec<String>,
+    removed_jobs: RemovedJobs,
     reads: Reads,
     watches: WatchList,
     alterations: Alterations,
@@ -158,6 +162,7 @@ impl Partition {
             awaits_commits: false,
             queues: Queues::new(&topic),
             missing_queues: Vec::new(),
+            removed_jobs: RemovedJobs::default(),
             reads: Reads::new(&topic),
             watches: WatchList::default(),
             alterations: Alterations::new(cx, &topic),
@@ -352,6 +357,7 @@ impl Partition {
         self.missing_queues.retain(|name| !self.queues.has(name));
         let lowest = if self.missing_queues.is_empty() { lowest } else { Some(Offset(0)) };
         self.log().set_consumed(lowest.map(|offset| self.log().skip_hidden_for_retention(offset)));
+        self.update_first_unfinished();
     }
 
     /// An effect that one of its logs has started without a task has ended. The result of a write can arrive later than
@@ -378,6 +384,7 @@ impl Partition {
         let start = self.log().start();
         let progress = self.driver.resume(cx, task);
         if self.log().start() != start {
+            self.report_removed_jobs(cx, start);
             self.wake_fetches(cx);
         }
         if let Some(progress) = progress {
@@ -427,7 +434,7 @@ impl Partition {
         self.wake_fetches(cx);
         self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
         // Nobody acknowledges an aborted transaction.
-        if self.log().has_hidden() && self.log().retains_consumed() {
+        if self.log().has_hidden() && (self.log().retains_consumed() || self.log().spares_jobs()) {
             cx.recount_soon(self.id());
             self.log().check_retention(cx);
         }
@@ -618,5 +625,5 @@ fn status(cx: &Context, topic: &PartitionState, groups: &Groups, queues: &Queues
 }
 
 fn rules_of(cx: &Context, name: &str, own: &Settings, policy: &Policy) -> Rules {
-    Rules { visible: visibility::visible_level(cx, name, own), ..Rules::of_named(name, policy, &cx.config) }
+    Rules { visible: visibility::visible_level(cx, name, own), ..Rules::of_named(name, policy, own, &cx.config) }
 }

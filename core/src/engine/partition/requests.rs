@@ -401,6 +401,7 @@ impl Partition {
         if self.topic.check_durable(before)? <= start {
             return Ok(Outcome::Done(Reply::Purged { start: start.0 }));
         }
+        self.removed_jobs.purged_below = self.removed_jobs.purged_below.max(before);
         self.topic.log.want_start(cx, before, Some(op.id));
         Ok(Outcome::Pending)
     }

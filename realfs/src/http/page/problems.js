@@ -179,6 +179,12 @@ function finishedForEver({ consumers, partitions, metrics }) {
 function* ofTopic(topic) {
   const about = { where: topic.name, href: address("topic", topic.name) }, damaged = topic.metrics.damaged_segments;
   if (damaged) yield { ...about, level: "bad", what: "Damaged", size: Infinity, text: `${many(damaged, "segment")} can't be read: see plimsoll repair.` };
+  const removed = topic.metrics.removed_jobs_total;
+  if (removed) {
+    const cure = "The setting retain-consumed removes only finished ones.";
+    const text = `The topic's own retention has removed ${many(removed, "unfinished job")}. ${cure}`;
+    yield { ...about, level: "bad", what: "Removed jobs", size: removed, text };
+  }
   if (topic.failed) {
     yield { ...about, href: failedAddress(topic), level: "bad", what: "Failed jobs", size: topic.failed, text: `${many(topic.failed, "job has", "jobs have")} failed.` };
   }

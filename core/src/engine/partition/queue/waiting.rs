@@ -156,6 +156,23 @@ impl Queue {
         self.share.is_taken(job) || (is_waiting && is_stored && !self.share.cancellations().contains(job.0))
     }
 
+    /// How many of these messages it has not finished. They may just have been removed from the log.
+    pub(in crate::engine::partition) fn unfinished_in(&self, topic: &PartitionState, range: Range<Offset>) -> u64 {
+        if self.share.floor() >= range.end {
+            return 0;
+        }
+        let pending = self.share.offsets().take_while(|job| *job < range.end).filter(|job| *job >= range.start);
+        let backlog = self.share.backlog.index().from(range.start.0).take_while(|entry| entry.offset < range.end.0);
+        let counts = topic.log.message_counts().including_removed_from(range.start);
+        let unseen = counts.between(self.share.next().max(range.start)..range.end);
+        (pending.count() + backlog.filter(|entry| !entry.is_taken()).count()) as u64 + unseen
+    }
+
+    /// Its escaped name.
+    pub(in crate::engine::partition) fn full_name(&self) -> &str {
+        &self.full_name
+    }
+
     /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
     pub(super) fn look_for(
         &mut self,
