@@ -113,7 +113,8 @@ fn a_bad_time_or_one_id_for_many_stores_nothing() {
     assert_eq!(broker.run_with(b"a\nb\n", &["pub", "--id", "x"]).0, 2);
     assert_eq!(broker.ok("consume"), "");
     assert_eq!(broker.run_with(b"a\n", &["pub", "--id", "x"]).0, 0);
-    assert_eq!(broker.json("pub b --id x")["duplicates"], 1);
+    assert_eq!(broker.json("pub a --id x")["duplicates"], 1);
+    broker.ends("pub b --id x", 1, "has this id, and another key or value");
     assert_eq!(broker.ok("consume"), "a\n");
 }
 

@@ -276,7 +276,7 @@ fn p16_texts_as_ids_have_a_window_of_their_own() {
     shop.expect("PURGE @t 7", "PURGED 7");
     shop.restart();
     for (id, offset) in [("7:1", 0), ("order-2", 2), ("order%2D6", 6), ("order-1", 7), ("7%3A1", 8)] {
-        shop.expect(&format!("PUBN @t DURABLE 1 id={id}\nx"), &format!("OK {offset} DURABLE"));
+        shop.expect(&format!("PUBN @t DURABLE 4 id={id}\ntext"), &format!("OK {offset} DURABLE"));
     }
 }
 

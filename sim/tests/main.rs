@@ -29,6 +29,7 @@ mod fuzz_kafka;
 mod fuzz_recovery;
 mod group_commit;
 mod groups;
+mod job_ids;
 mod jobs;
 mod kafka;
 mod kafka_acls;

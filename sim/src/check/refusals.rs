@@ -6,8 +6,8 @@ use super::{removal, transactions};
 use crate::excuse::Excuse;
 use crate::history::call::{Group, LATE_COMMIT, LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
 use crate::history::log::{Log, Retention};
-use crate::history::register::{Cell, NONE};
-use crate::history::{Batch, History, OpenRequest};
+use crate::history::register::{Cell, NONE, YES};
+use crate::history::{Batch, History, OpenRequest, PublishId};
 use crate::promise::{Check, broken};
 
 pub(super) fn judge(
@@ -34,7 +34,7 @@ pub(super) fn judge(
         Refusal::DiskFull | Refusal::OverCapacity | Refusal::AnyOf(_) => "P11",
         Refusal::OverMemory | Refusal::QueueFull => "P13",
         Refusal::Corrupt | Refusal::OutOfRange | Refusal::NoTopic => "P1",
-        Refusal::OutOfOrder => "P16",
+        Refusal::OutOfOrder | Refusal::UsedId => "P16",
         Refusal::Fenced | Refusal::Unstable | Refusal::UsedSequence => "P24",
         _ => "P14",
     };
@@ -195,6 +195,26 @@ fn acknowledges(operation: &Operation) -> bool {
     matches!(operation, Operation::Log(_, LogOp::Commit { .. } | LogOp::Queue(_, QueueOp::Confirm { .. })))
 }
 
+/// Whether this process has told of the cancellation of the whole batch in every queue before that moment (P16).
+fn is_cancelled_everywhere(history: &History, batch: usize, before: Moment) -> bool {
+    let (batch, started) = (&history.batches[batch], history.process.started);
+    let (known, Some(first)) = (&history.logs[batch.log], batch.offset) else { return false };
+    let has_cancelled = |queue: Queue| {
+        let mut cancelled = (first..).take(batch.messages.len()).map(|job| known.cancelled.get(&(queue, job)));
+        cancelled.all(|moment| moment.is_some_and(|moment| (started..before).contains(moment)))
+            && !known.cells.may_be(Cell::QueueExists(queue), NONE, batch.made)
+    };
+    // A queue that the broker has not created yet may be missing in this partition, and keep the id.
+    let is_absent = |queue: Queue| {
+        let mut logs = history.topic_of(batch.log).logs.iter();
+        logs.all(|log| !history.logs[*log].cells.may_be(Cell::QueueExists(queue), YES, batch.made))
+    };
+    // Redis's consumers can move their queue back, which undoes cancellations.
+    is_absent(Queue::Stream)
+        && Queue::ALL.into_iter().any(has_cancelled)
+        && Queue::ALL.into_iter().all(|queue| has_cancelled(queue) || is_absent(queue))
+}
+
 fn has_cause_in_log(
     history: &mut History,
     disks: Disks<'_>,
@@ -205,6 +225,10 @@ fn has_cause_in_log(
 ) -> bool {
     let (config, plan, known) = (disks.config, history.plan_of(log), &history.logs[log]);
     match (refusal, op) {
+        (Refusal::UsedId, LogOp::Publish { batch, .. }) => match history.batches[*batch].id {
+            Some(PublishId::TextOf(earlier)) => !is_cancelled_everywhere(history, earlier, sent.moment),
+            _ => false,
+        },
         (Refusal::OverCapacity, LogOp::Publish { .. } | LogOp::Queue(_, QueueOp::Retry)) => {
             config.total_capacity_bytes > 0 || matches!(plan.retention, Retention::Reject | Retention::DropOldest)
         }

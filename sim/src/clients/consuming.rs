@@ -4,6 +4,7 @@ use super::actions::Actor;
 use super::client::{ClientPhase, ReadPosition};
 use super::fetch_session::FetchSession;
 use crate::feature::Feature;
+use crate::history::PublishId;
 use crate::history::call::{Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Operation, Queue, QueueOp, Reader};
 use crate::history::log::FollowerStep;
 use crate::history::register::{Cell, YES};
@@ -275,7 +276,7 @@ impl Actor<'_> {
             "rewind" => QueueOp::Rewind,
             "retry" => QueueOp::Retry,
             "configure" => QueueOp::Configure { lease_ms: 10_000 + self.history.tick() % 10_000 },
-            "cancel" => QueueOp::Cancel { offset: self.recent_job(log)? },
+            "cancel" => QueueOp::Cancel { offset: self.recent_job(log).filter(|job| !self.is_repeated(log, *job))? },
             "promote" => QueueOp::Promote { offset: self.recent_job(log)? },
             "timeout" => QueueOp::Timeout { after_ms: self.dice.pick("timeout ms", &[3000, 15]) },
             "state" => {
@@ -285,6 +286,12 @@ impl Actor<'_> {
             _ => QueueOp::Reserve { max: self.max(), lease_ms: self.dice.pick("lease ms", &[5000, 5000, 5000, 20]) },
         };
         self.waiting(vec![Operation::Log(log, LogOp::Queue(queue, op))])
+    }
+
+    /// Whether a repeat with a text as its id may be under way. After a cancellation it would be a new publish.
+    fn is_repeated(&self, log: usize, job: u64) -> bool {
+        let batch = &self.history.batches[self.history.messages[self.history.logs[log].entries[&job].message].batch];
+        batch.id == Some(PublishId::Text) && batch.attempts > 1
     }
 
     fn recent_job(&mut self, log: usize) -> Option<u64> {

@@ -104,6 +104,7 @@ fn publish(topic: &str, number: usize, level: &str, history: &History) -> Vec<u8
     let batch = &history.batches[number];
     let id = match batch.id {
         Some(PublishId::Text) => format!(" id=batch-{number}"),
+        Some(PublishId::TextOf(earlier)) => format!(" id=batch-{earlier}"),
         Some(PublishId::Numbers { producer, sequence }) => format!(" id={producer}:{sequence}"),
         None => String::new(),
     };
@@ -247,6 +248,7 @@ fn outcomes(sent: &OpenRequest, reply: &str, history: &History) -> Option<Vec<Ou
         ["ERR", "NOT_REPLICATED", ..] if !is_abort && !needs_copies && !codec::is_change(&sent.call.operations[0]) => {
             return None;
         }
+        ["ERR", "BAD_REQUEST", ..] if reply.contains("has this id") => Outcome::Refused(Refusal::UsedId),
         ["ERR", code, ..] => return codec::refused(sent, code),
         _ if let Some((queue, QueueOp::GetState { .. })) = on_queue => state_of_job(queue, reply)?,
         ["COMMITTED", _, ref results @ ..] => {

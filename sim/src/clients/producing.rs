@@ -6,7 +6,7 @@ use crate::dice::Dice;
 use crate::feature::Feature;
 use crate::history::call::{Call, Group, LogOp, Operation, QueueOp};
 use crate::history::log::{PARTITIONS_MAX, Retention};
-use crate::history::{NUMBER_HEADER, PublishId};
+use crate::history::{Batch, NUMBER_HEADER, PublishId};
 use crate::kafka::compression::{GZIP, LZ4, NONE, SNAPPY, ZSTD};
 use crate::stored::image::MessageContent;
 use plimsoll_core::engine::api::Level;
@@ -43,7 +43,18 @@ impl Actor<'_> {
         let log = self.log()?;
         let repeated = self.dice.pick("repeats", &[None, None, None, Some(0), Some(0), Some(1), Some(5)]);
         let batch = if let Some(back) = repeated {
-            *self.client.producer.streams.get(&log)?.batches.iter().nth_back(back)?
+            let batch = *self.client.producer.streams.get(&log)?.batches.iter().nth_back(back)?;
+            // Its id may be free, and the history has one place for each batch.
+            if self.history.batches[batch].id == Some(PublishId::Text) && self.history.may_be_cancelled(batch) {
+                self.with_id_of(log, batch)?
+            } else {
+                batch
+            }
+        } else if let Some(&earlier) = self.client.producer.streams.get(&log).and_then(|stream| stream.batches.last())
+            && self.history.batches[earlier].id == Some(PublishId::Text)
+            && self.dice.percent_aside("reuses an id", 20)
+        {
+            self.with_id_of(log, earlier)?
         } else {
             let batch = self.new_batch(log);
             let numbers = PublishId::Numbers { producer: 7, sequence: batch as i32 };
@@ -54,6 +65,15 @@ impl Actor<'_> {
             batch
         };
         Some(Call { level: self.any_level(), ..Call::on_log(log, LogOp::publish(batch)) })
+    }
+
+    /// A new batch with the id of an earlier one, of which no attempt is under way. Neither is repeated afterwards.
+    fn with_id_of(&mut self, log: usize, earlier: usize) -> Option<usize> {
+        let Batch { attempts: 1, acknowledged: Some(_), .. } = self.history.batches[earlier] else { return None };
+        self.client.producer.streams.get_mut(&log)?.batches.retain(|batch| *batch != earlier);
+        let batch = self.new_batch(log);
+        self.history.batches[batch].id = Some(PublishId::TextOf(earlier));
+        Some(batch)
     }
 
     /// An idempotent Kafka producer.

@@ -567,6 +567,8 @@ pub(crate) enum Refusal {
     OutOfOrder,
     /// An earlier transaction has used the batch's sequence.
     UsedSequence,
+    /// Another batch has the text that is its id.
+    UsedId,
     Denied,
     Corrupt,
     OldLeaderEpoch,

@@ -188,7 +188,12 @@ impl Batch {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum PublishId {
     Text,
-    Numbers { producer: i64, sequence: i32 },
+    /// The text that this earlier batch had as its id.
+    TextOf(usize),
+    Numbers {
+        producer: i64,
+        sequence: i32,
+    },
 }
 
 /// A request without a reply.
@@ -298,6 +303,12 @@ impl History {
     /// The live logs among these partitions.
     pub(crate) fn logs_among(&self, partitions: &BTreeSet<PartitionId>) -> Vec<usize> {
         self.live_logs().into_iter().filter(|log| partitions.contains(&self.id_of(*log))).collect()
+    }
+
+    pub(crate) fn may_be_cancelled(&self, batch: usize) -> bool {
+        let Batch { log, ref messages, .. } = self.batches[batch];
+        let is_its = |offset| self.logs[log].entries.get(offset).is_some_and(|it| messages.contains(&it.message));
+        self.logs[log].cancelled.keys().any(|(_, offset)| is_its(offset))
     }
 
     pub(crate) fn plan_of(&self, log: usize) -> TopicPlan {

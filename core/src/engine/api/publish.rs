@@ -1,8 +1,11 @@
 //! A publish, as plain data.
 
 use super::{Body, Level};
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::fingerprint::{self, Fingerprint};
 use crate::engine::format::job::{self, Due};
 use crate::engine::format::message::{Batch, Head, Message, Nulls};
+use alloc::borrow::Cow;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
@@ -62,8 +65,8 @@ impl Content {
     }
 
     fn single(head: &Head<'_>, nulls: &Nulls, value: &Body, id_text: Option<&[u8]>) -> Content {
-        // The fields have a count, and each a tag and a length.
-        let fields_bytes = 5 + id_text.map_or(0, <[u8]>::len);
+        // The fields have a count, and each a tag and a length. A text is followed by a fingerprint.
+        let fields_bytes = 5 + id_text.map_or(0, |text| text.len() + 6);
         let mut single = Batch::with_capacity(Batch::MESSAGE_BYTES + head.bytes() + fields_bytes + value.len());
         single.push_with_id_text(head, nulls, id_text, value.len(), |out| {
             value.pieces().iter().for_each(|piece| out.extend_from_slice(piece));
@@ -102,6 +105,40 @@ impl Content {
     #[inline]
     pub(crate) fn has_id_text(&self) -> bool {
         matches!(self, Content::Batch(batch) | Content::Single(batch) if batch.has_id_text())
+    }
+
+    /// What a directory must list before it stores content that [has the text of an id](Content::has_id_text).
+    pub(crate) fn id_features(&self) -> FrameFeatures {
+        if self.fingerprint().is_some() { FrameFeatures::ID_FINGERPRINTS } else { FrameFeatures::ID_TEXTS }
+    }
+
+    /// Only a client's publish with a text as its id has one.
+    pub(crate) fn fingerprint(&self) -> Option<Fingerprint> {
+        match self {
+            Content::Message { .. } => None,
+            Content::Batch(batch) | Content::Single(batch) => batch.fingerprint(),
+        }
+    }
+
+    /// For a publish with a text as its id. Such content is always encoded.
+    pub(crate) fn add_fingerprint(&mut self) {
+        if let Content::Batch(batch) | Content::Single(batch) = self {
+            batch.set_fingerprint(fingerprint::of(batch.messages()));
+        }
+    }
+
+    /// Its messages, encoded.
+    pub(crate) fn to_batch(&self) -> Cow<'_, Batch> {
+        match self {
+            Content::Message { attributes, value } => {
+                let mut batch = Batch::default();
+                batch.push(&attributes.head(None), value.len(), |out| {
+                    value.pieces().iter().for_each(|piece| out.extend_from_slice(piece));
+                });
+                Cow::Owned(batch)
+            }
+            Content::Batch(batch) | Content::Single(batch) => Cow::Borrowed(batch),
+        }
     }
 
     pub(crate) fn has_empty_value(&self) -> bool {

@@ -72,7 +72,9 @@ impl MemoryPressure {
         };
         if cx.now() >= self.forgot.after_ms(every_ms) {
             self.forgot = cx.now();
-            partitions.iter().for_each(|partition| partition.log().forget_publishes());
+            for partition in partitions.iter() {
+                partition.forget_publishes();
+            }
         }
         if is_short {
             self.was_short = true;

@@ -12,6 +12,7 @@ use crate::engine::context::notice::Notice;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::commit_record::{self, FRAMES_HEAD_BYTES};
 use crate::engine::format::frame::{self, LENGTH_MAX};
+use crate::engine::format::producers::is_of_text;
 use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::{Admission, frame_bytes};
@@ -70,6 +71,17 @@ impl CommitLog {
         op: &Operation,
         transaction: &Transaction,
     ) -> Result<Outcome, NotBegun> {
+        for (index, part) in transaction.parts.iter().enumerate() {
+            if let Some((publish, _)) = part.as_publish()
+                && let Some(id) = publish.id.filter(|id| is_of_text(*id))
+                && let Some(target) = partitions.named(name_of(&publish.topic)).map(|partition| partition.id())
+            {
+                let checked = partitions.check_text_id(cx, target, id, publish);
+                if let Some(cause) = checked.map_err(|error| NotBegun::Refused(transaction.refusal(index, error)))? {
+                    return Err(NotBegun::Wait(cause));
+                }
+            }
+        }
         // The first attempt has used up the leases, so this comes before they are checked.
         if let Some(outcome) = answer_repeat(cx, partitions, op, transaction) {
             return Ok(outcome);

@@ -7,15 +7,20 @@
 //!   offset and the end of each range. It follows the last page of a checkpoint.
 //! - In that list a range that ends before it begins is [`Cancellations::skipped`], reversed. It has no offsets, so
 //!   earlier releases ignore it.
+//! - A failed job that was retried counts as cancelled, but its id stays in use (P16). Its confirmation ends with
+//!   [`RETRIED`] and [`MARK`], and in the list it also has an empty range at its offset.
 //!
 //! They matter only after a reset has moved the queue back before one of them. That reset needs a format feature.
 
 use super::journal::OffsetRun;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::ops::Range;
 
 pub(crate) const MARK: OffsetRun = (0, 0);
+pub(crate) const RETRIED: OffsetRun = (1, 0);
+/// So many retried jobs are remembered as such (P13).
+const RETRIED_MAX: usize = 1 << 13;
 /// The memory for a range, and its bytes in the list.
 const RANGE_MEMORY: u64 = 40;
 const RANGE_BYTES: u64 = 24;
@@ -25,6 +30,8 @@ const RANGE_BYTES: u64 = 24;
 pub(crate) struct Cancellations {
     /// The end of each range by its first offset. No two touch.
     ranges: BTreeMap<u64, u64>,
+    /// The jobs that are in `ranges` because they were retried.
+    retried: BTreeSet<u64>,
     /// Cancellations below this offset may be missing.
     pub(crate) forgotten_below: u64,
     /// A move of the queue may have passed these jobs before they were done. One range covers all moves.
@@ -35,6 +42,9 @@ impl Cancellations {
     pub(crate) fn from_list(ranges: Vec<Range<u64>>, forgotten_below: u64) -> Cancellations {
         let mut cancellations = Cancellations { forgotten_below, ..Cancellations::default() };
         for range in ranges {
+            if range.start == range.end {
+                cancellations.add_retried(range.start..range.start.saturating_add(1));
+            }
             cancellations.add_skipped(range.end..range.start);
             cancellations.insert(range);
         }
@@ -44,7 +54,18 @@ impl Cancellations {
     /// What [`Cancellations::from_list`] reads.
     pub(crate) fn list(&self) -> Vec<Range<u64>> {
         let reversed = (!self.skipped.is_empty()).then_some(self.skipped.end..self.skipped.start);
-        self.ranges().chain(reversed).collect()
+        self.ranges().chain(reversed).chain(self.retried.iter().map(|job| *job..*job)).collect()
+    }
+
+    pub(crate) fn add_retried(&mut self, jobs: Range<u64>) {
+        self.retried.extend(jobs.take(RETRIED_MAX));
+        while self.retried.len() > RETRIED_MAX {
+            self.retried.pop_first();
+        }
+    }
+
+    pub(crate) fn is_retried(&self, job: u64) -> bool {
+        self.retried.contains(&job)
     }
 
     pub(crate) fn add_skipped(&mut self, jobs: Range<u64>) {
@@ -60,13 +81,13 @@ impl Cancellations {
     }
 
     pub(crate) fn memory(&self) -> u64 {
-        self.ranges.len() as u64 * RANGE_MEMORY
+        (self.ranges.len() + self.retried.len()) as u64 * RANGE_MEMORY
     }
 
     /// About the size of the list in the journal. 0: none is needed.
     pub(crate) fn stored_bytes(&self) -> u64 {
         let others = u64::from(self.forgotten_below > 0) + u64::from(!self.skipped.is_empty());
-        (self.ranges.len() as u64 + others) * RANGE_BYTES
+        ((self.ranges.len() + self.retried.len()) as u64 + others) * RANGE_BYTES
     }
 
     /// No job from this offset on is cancelled.
@@ -97,6 +118,7 @@ impl Cancellations {
         while let Some(first) = self.ranges.first_entry().filter(|first| *first.get() <= start) {
             first.remove();
         }
+        self.retried = self.retried.split_off(&start);
         if self.forgotten_below <= start {
             self.forgotten_below = 0;
         }
@@ -114,6 +136,7 @@ impl Cancellations {
     /// The jobs from this offset on are no longer cancelled.
     pub(crate) fn undo_from(&mut self, offset: u64) {
         self.ranges.split_off(&offset);
+        self.retried.split_off(&offset);
         if let Some(end) = self.ranges.values_mut().next_back() {
             *end = offset.min(*end);
         }
@@ -130,6 +153,7 @@ mod tests {
     #[test]
     fn skipped_jobs_are_in_the_list_and_are_not_cancelled() {
         let mut cancellations = Cancellations::from_list(Vec::from([1..2, 4..5]), 0);
+        cancellations.add_retried(4..5);
         cancellations.add_skipped(7..9);
         cancellations.add_skipped(3..6);
         let read = Cancellations::from_list(cancellations.list(), 0);

@@ -6,12 +6,13 @@
 //! have no frames of their own, and are listed in the same way.
 
 use super::frame::{Frame, Kind};
+use super::producers::is_of_text;
 
 /// A set of these features.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u16);
 
-const NAMES: [(FrameFeatures, &str); 8] = [
+const NAMES: [(FrameFeatures, &str); 9] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
@@ -20,6 +21,7 @@ const NAMES: [(FrameFeatures, &str); 8] = [
     (FrameFeatures::KAFKA_ACCESS, "kafka-access"),
     (FrameFeatures::ID_TEXTS, "id-texts"),
     (FrameFeatures::SCHEDULES, "schedules"),
+    (FrameFeatures::ID_FINGERPRINTS, "id-fingerprints"),
 ];
 
 impl FrameFeatures {
@@ -40,6 +42,9 @@ impl FrameFeatures {
     pub(crate) const ID_TEXTS: FrameFeatures = FrameFeatures(64);
     /// The log of schedules. Their runs keep the text of their id, so this includes that feature.
     pub(crate) const SCHEDULES: FrameFeatures = FrameFeatures(128 | FrameFeatures::ID_TEXTS.0);
+    /// Publishes with a fingerprint, in a frame or in the file `producers`. Most keep the text of their id, so this
+    /// includes that feature.
+    pub(crate) const ID_FINGERPRINTS: FrameFeatures = FrameFeatures(256 | FrameFeatures::ID_TEXTS.0);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {
@@ -55,6 +60,9 @@ impl FrameFeatures {
             Kind::RecordBatch => FrameFeatures::RECORD_BATCHES.union(FrameFeatures::BATCH_GAPS),
             Kind::BatchWithGaps => FrameFeatures::BATCH_GAPS,
         };
+        if frame.producer().is_some_and(is_of_text) && frame.fingerprint().is_some() {
+            return of_kind.union(FrameFeatures::ID_FINGERPRINTS);
+        }
         let has_id_text =
             frame.kind.has_messages() && frame.visit_messages(|_, message| message.id_text().is_none()) == Some(false);
         if has_id_text { of_kind.union(FrameFeatures::ID_TEXTS) } else { of_kind }

@@ -6,6 +6,7 @@
 //! smuggled frame). A segment that was copied from another log is recognised too.
 
 use crate::engine::format::batch_head::BatchHead;
+use crate::engine::format::fingerprint::Fingerprint;
 use crate::engine::format::gaps::Gaps;
 use crate::engine::format::kind::HAS_PRODUCER;
 pub use crate::engine::format::kind::{Kind, PREFIX_BYTES};
@@ -179,6 +180,11 @@ impl<'a> Frame<'a> {
             return BatchHead::parse(self.payload.get(PREFIX_BYTES..)?)?.id();
         }
         self.messages()?.next()?.1.producer
+    }
+
+    /// That of its publish, if the id is a text.
+    pub(crate) fn fingerprint(&self) -> Option<Fingerprint> {
+        self.messages()?.next()?.1.fingerprint
     }
 
     /// How many bytes it takes in the file.

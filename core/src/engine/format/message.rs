@@ -2,6 +2,7 @@
 //! frame.
 
 use crate::engine::format::batch_head::{self, BatchHead, flag};
+use crate::engine::format::fingerprint::Fingerprint;
 use crate::engine::format::gaps::{self, Gaps};
 use crate::engine::format::job::{self, Due};
 use crate::engine::format::kafka_record::Record;
@@ -17,7 +18,9 @@ const SENT: u8 = 1;
 const NULL: u8 = 2;
 /// The tag of the field with the text of the message's id. It needs the feature `id-texts`.
 const ID_TEXT: u8 = 3;
-/// The longest text that this field holds.
+/// The tag of the field with the [`Fingerprint`] of a publish. It needs the feature `id-fingerprints`.
+const FINGERPRINT: u8 = 4;
+/// The longest text of an id that a message keeps.
 pub const ID_TEXT_BYTES_MAX: usize = u8::MAX as usize;
 /// The length of the value of a header that is null.
 const NULL_LENGTH: u32 = u32::MAX;
@@ -39,6 +42,8 @@ pub struct Message<'a> {
     pub value: &'a [u8],
     /// Empty: it has none.
     id_text: &'a [u8],
+    /// Only the first message of a publish with a text as its id has one.
+    pub(crate) fingerprint: Option<Fingerprint>,
     is_null: bool,
     has_null_header: bool,
 }
@@ -56,9 +61,19 @@ impl<'a> Message<'a> {
     #[inline(always)]
     fn parse_body(kind_byte: u8, timestamp_ms: i64, body: &'a [u8]) -> Option<Message<'a>> {
         let (producer, sent_ms, key, is_null, has_null_header) = (None, None, None, false, false);
-        let (headers, id_text, value) = (&[][..], &[][..], body);
-        let message =
-            Message { timestamp_ms, producer, sent_ms, key, headers, value, id_text, is_null, has_null_header };
+        let (headers, id_text, fingerprint, value) = (&[][..], &[][..], None, body);
+        let message = Message {
+            timestamp_ms,
+            producer,
+            sent_ms,
+            key,
+            headers,
+            value,
+            id_text,
+            fingerprint,
+            is_null,
+            has_null_header,
+        };
         // Most messages have only a value.
         if kind_byte == Kind::Message as u8 { Some(message) } else { Message::parse_fields(kind_byte, message) }
     }
@@ -80,6 +95,9 @@ impl<'a> Message<'a> {
                     (NULL, 0) if !message.is_null => message.is_null = true,
                     (ID_TEXT, length @ 1..) if message.id_text.is_empty() => {
                         message.id_text = rest.take(length.into())?
+                    }
+                    (FINGERPRINT, 4) if message.fingerprint.is_none() => {
+                        message.fingerprint = Some(Fingerprint::new(rest.u32()?)?)
                     }
                     // An unknown field may change the meaning of what follows.
                     _ => return None,
@@ -352,6 +370,34 @@ impl Batch {
         self.bytes[begin..begin + 4].copy_from_slice(&length.to_be_bytes());
     }
 
+    /// Gives its first message this fingerprint, as the first of its fields. That message must have a producer.
+    pub(crate) fn set_fingerprint(&mut self, fingerprint: Fingerprint) {
+        const KIND: usize = 4;
+        const FIELD_COUNT: usize = KIND + 1 + 8 + 4;
+        assert!(self.layout == Layout::Messages && self.bytes[KIND] & HAS_PRODUCER != 0);
+        let (bytes_before, has_one) = (self.bytes.len(), self.fingerprint().is_some());
+        if self.bytes[KIND] & HAS_FIELDS == 0 {
+            self.bytes[KIND] |= HAS_FIELDS;
+            self.bytes.insert(FIELD_COUNT, 0);
+        }
+        let field = FIELD_COUNT + 1;
+        if !has_one {
+            self.bytes[FIELD_COUNT] += 1;
+            self.bytes.splice(field..field, [FINGERPRINT, 4, 0, 0, 0, 0]);
+        }
+        self.bytes[field + 2..field + 6].copy_from_slice(&fingerprint.get().to_be_bytes());
+        let added = (self.bytes.len() - bytes_before) as u32;
+        let length = self.bytes.first_chunk_mut().expect("a message begins with its length");
+        *length = (u32::from_be_bytes(*length) + added).to_be_bytes();
+        self.has_id_text = true;
+    }
+
+    /// That of its first message.
+    pub(crate) fn fingerprint(&self) -> Option<Fingerprint> {
+        if self.has_id_text { self.messages().next()?.fingerprint } else { None }
+    }
+
+    /// Whether a message has the text of an id, or a fingerprint.
     #[inline]
     pub(crate) fn has_id_text(&self) -> bool {
         self.has_id_text

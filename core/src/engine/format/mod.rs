@@ -16,6 +16,7 @@ pub(crate) mod compression;
 pub(crate) mod consumer_group;
 pub mod copies_file;
 pub(crate) mod features;
+pub mod fingerprint;
 pub mod frame;
 pub(crate) mod gaps;
 pub(crate) mod group_commit;

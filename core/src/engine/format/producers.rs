@@ -5,9 +5,11 @@
 //! - the time of the newest message of each closed segment, for retention;
 //! - the open and the aborted transactions, if the directory has had any.
 
+use crate::engine::format::fingerprint::Fingerprint;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::transaction_index::TransactionIndex;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 /// Identifies a publish: the producer's id, and the sequence of the publish.
 pub type Id = (u64, u32);
@@ -35,6 +37,14 @@ pub struct StoredPublish {
     pub count: u32,
     /// When it was accepted.
     pub time_ms: i64,
+    /// `None`: a repeat is not compared with it, because its id is no text or is from before 0.8.0.
+    pub fingerprint: Option<Fingerprint>,
+}
+
+impl StoredPublish {
+    pub(crate) fn offsets(&self) -> Range<u64> {
+        self.offset..self.offset.saturating_add(self.count.into())
+    }
 }
 
 /// A closed segment.
@@ -73,13 +83,17 @@ impl Producers {
 const MAGIC: [u8; 4] = *b"PLP2";
 /// The file also has transactions.
 const MAGIC_3: [u8; 4] = *b"PLP3";
+/// As [`MAGIC`] and [`MAGIC_3`], and the publishes are followed by the fingerprints of those whose id is a text.
+const MAGIC_4: [u8; 4] = *b"PLP4";
+const MAGIC_5: [u8; 4] = *b"PLP5";
 /// The file of earlier versions has only publishes.
 const MAGIC_1: [u8; 4] = *b"PLPR";
 const HEAD_BYTES: usize = 4 + 16 + 4;
 const ENTRY_BYTES: usize = 8 + 4 + 8 + 4 + 8;
+pub(crate) const FINGERPRINT_BYTES: u64 = 4;
 const CLOSED_BYTES: usize = 8 + 8 + 8 + 8;
 
-/// The size of the file, without transactions.
+/// The size of the file, without transactions and fingerprints.
 pub(crate) fn file_bytes(publishes: u64, closed: u64) -> u64 {
     (HEAD_BYTES + 8 + 4) as u64 + publishes * ENTRY_BYTES as u64 + closed * CLOSED_BYTES as u64
 }
@@ -98,15 +112,24 @@ pub(crate) fn encode_with_transactions(
     let Producers { publishes, below, closed } = producers;
     let has_transactions = transactions.is_stored();
     let mut out = Vec::with_capacity(file_bytes(publishes.len() as u64, closed.len() as u64) as usize);
-    out.extend_from_slice(if has_transactions { &MAGIC_3 } else { &MAGIC });
+    let has_fingerprints = publishes.iter().any(|(_, publish)| publish.fingerprint.is_some());
+    out.extend_from_slice(match (has_fingerprints, has_transactions) {
+        (false, false) => &MAGIC,
+        (false, true) => &MAGIC_3,
+        (true, false) => &MAGIC_4,
+        (true, true) => &MAGIC_5,
+    });
     out.extend_from_slice(log_id);
     out.extend_from_slice(&(publishes.len() as u32).to_be_bytes());
-    for ((producer, sequence), StoredPublish { offset, count, time_ms }) in publishes {
+    for ((producer, sequence), StoredPublish { offset, count, time_ms, .. }) in publishes {
         out.extend_from_slice(&producer.to_be_bytes());
         out.extend_from_slice(&sequence.to_be_bytes());
         out.extend_from_slice(&offset.to_be_bytes());
         out.extend_from_slice(&count.to_be_bytes());
         out.extend_from_slice(&time_ms.to_be_bytes());
+    }
+    for (_, publish) in publishes.iter().filter(|(id, _)| has_fingerprints && is_of_text(*id)) {
+        out.extend_from_slice(&publish.fingerprint.map_or(0, Fingerprint::get).to_be_bytes());
     }
     out.extend_from_slice(&below.to_be_bytes());
     if has_transactions {
@@ -134,14 +157,14 @@ pub fn parse_with_transactions(file: &[u8], log_id: &LogId) -> Option<(Producers
     let (head, rest) = body.split_at_checked(HEAD_BYTES)?;
     let count = u32::from_be_bytes(*head.last_chunk()?) as usize;
     let magic = head.first_chunk::<4>()?;
-    let is_ours = [MAGIC, MAGIC_1, MAGIC_3].contains(magic) && head[4..20] == log_id[..];
+    let is_ours = [MAGIC, MAGIC_1, MAGIC_3, MAGIC_4, MAGIC_5].contains(magic) && head[4..20] == log_id[..];
     if !is_ours || crc32c::crc32c(body).to_be_bytes() != *checksum {
         return None;
     }
-    let (entries, rest) = rest.split_at_checked(count.checked_mul(ENTRY_BYTES)?)?;
+    let (entries, mut rest) = rest.split_at_checked(count.checked_mul(ENTRY_BYTES)?)?;
     let publishes: Option<Vec<(Id, StoredPublish)>> =
         entries.as_chunks::<ENTRY_BYTES>().0.iter().map(read_entry).collect();
-    let publishes = publishes.filter(|publishes| {
+    let mut publishes = publishes.filter(|publishes| {
         publishes
             .is_sorted_by(|(_, a), (_, b)| a.offset.checked_add(u64::from(a.count)).is_some_and(|end| end <= b.offset))
     })?;
@@ -150,9 +173,18 @@ pub fn parse_with_transactions(file: &[u8], log_id: &LogId) -> Option<(Producers
         let producers = Producers { publishes, below, closed: Vec::new() };
         return rest.is_empty().then_some((producers, TransactionIndex::default()));
     }
+    if [MAGIC_4, MAGIC_5].contains(magic) {
+        for (_, publish) in publishes.iter_mut().filter(|(id, _)| is_of_text(*id)) {
+            let (fingerprint, after) = rest.split_first_chunk()?;
+            (publish.fingerprint, rest) = (Fingerprint::new(u32::from_be_bytes(*fingerprint)), after);
+        }
+    }
     let (below, mut rest) = rest.split_first_chunk()?;
-    let transactions =
-        if *magic == MAGIC_3 { TransactionIndex::parse(&mut rest)? } else { TransactionIndex::default() };
+    let transactions = if [MAGIC_3, MAGIC_5].contains(magic) {
+        TransactionIndex::parse(&mut rest)?
+    } else {
+        TransactionIndex::default()
+    };
     let (closed, []) = rest.as_chunks::<CLOSED_BYTES>() else { return None };
     let closed = closed.iter().map(|bytes| {
         let (numbers, _) = bytes.as_chunks::<8>();
@@ -181,7 +213,12 @@ fn read_entry(entry: &[u8; ENTRY_BYTES]) -> Option<(Id, StoredPublish)> {
     let (offset, rest) = rest.split_first_chunk()?;
     let (count, rest) = rest.split_first_chunk()?;
     let time_ms = i64::from_be_bytes(*rest.first_chunk()?);
-    let first = StoredPublish { offset: u64::from_be_bytes(*offset), count: u32::from_be_bytes(*count), time_ms };
+    let first = StoredPublish {
+        offset: u64::from_be_bytes(*offset),
+        count: u32::from_be_bytes(*count),
+        time_ms,
+        fingerprint: None,
+    };
     (first.count > 0).then_some(((u64::from_be_bytes(*producer), u32::from_be_bytes(*sequence)), first))
 }
 
@@ -195,8 +232,8 @@ mod tests {
     #[test]
     fn what_is_hurt_is_refused() {
         let publishes = [
-            ((1, 1), StoredPublish { offset: 0, count: 1, time_ms: 5 }),
-            ((2, 1), StoredPublish { offset: 1, count: 3, time_ms: 6 }),
+            ((1, 1), StoredPublish { offset: 0, count: 1, time_ms: 5, fingerprint: None }),
+            (id_of_text(b"a"), StoredPublish { offset: 1, count: 3, time_ms: 6, fingerprint: Fingerprint::new(9) }),
         ];
         let closed = [
             ClosedSegment { base: 0, end: 2, bytes: 70, newest_ms: 5 },
@@ -222,7 +259,7 @@ mod tests {
         file.extend_from_slice(&[0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 2]);
         file.extend_from_slice(&50_i64.to_be_bytes());
         file.extend_from_slice(&crc32c::crc32c(&file).to_be_bytes());
-        let publishes = Vec::from([((3, 7), StoredPublish { offset: 9, count: 2, time_ms: 50 })]);
+        let publishes = Vec::from([((3, 7), StoredPublish { offset: 9, count: 2, time_ms: 50, fingerprint: None })]);
         assert_eq!(parse(&file, &LOG_ID), Some(Producers { publishes, below: 10, closed: Vec::new() }));
     }
 

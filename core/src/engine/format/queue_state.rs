@@ -171,6 +171,12 @@ impl QueueState {
         pending.keys().next().copied().into_iter().chain(self.backlog.first()).fold(*next, u64::min)
     }
 
+    /// Whether none of these messages can be delivered any more.
+    pub(crate) fn has_finished(&self, jobs: Range<u64>) -> bool {
+        let is_in_backlog = self.backlog.from(jobs.start).next().is_some_and(|entry| entry.offset < jobs.end);
+        jobs.end <= self.replayed.next && !is_in_backlog && self.replayed.pending.range(jobs).next().is_none()
+    }
+
     /// Whether a job that was made due before its time waits for its first delivery.
     pub(crate) fn has_promoted_jobs(&self) -> bool {
         self.backlog.from(0).any(|entry| entry.due_ms == Entry::PROMOTED)
@@ -231,6 +237,9 @@ impl QueueState {
                             self.errors.remove_range(run.clone());
                             if runs.last() == Some(&cancellations::MARK) {
                                 self.cancellations.insert(run.clone());
+                            }
+                            if runs.ends_with(&[cancellations::RETRIED, cancellations::MARK]) {
+                                self.cancellations.add_retried(run.clone());
                             }
                             self.backlog.remove_all(run);
                         }

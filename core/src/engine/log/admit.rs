@@ -133,10 +133,10 @@ impl LogHandle {
         self.borrow().known(publish)
     }
 
-    /// The publish with this id, if it is in the dedup window.
+    /// The latest publish with this id, if it is remembered. The id may be free again.
     pub(crate) fn known_id(&self, id: (u64, u32)) -> Option<StoredPublish> {
         let log = self.borrow();
-        log.dedup.known(id, log.io.now().wall_ms, log.rules.dedup)
+        log.dedup.latest(id, log.io.now().wall_ms, log.rules.dedup)
     }
 
     /// Stores a frame with nothing but this value. There must be room for it.
@@ -233,7 +233,8 @@ impl Log {
             }
         });
         if let Some(id) = publish.id {
-            self.dedup.note(id, StoredPublish { offset, count, time_ms: now.wall_ms }, self.rules.dedup);
+            let fingerprint = publish.content.fingerprint();
+            self.dedup.note(id, StoredPublish { offset, count, time_ms: now.wall_ms, fingerprint }, self.rules.dedup);
         }
         if publish.content.due().needs_look_ahead() {
             self.hints.note_scheduled(self.next());

@@ -8,7 +8,7 @@
 //! - A Kafka producer repeats only the batches that it has in flight, so only five of its publishes are remembered.
 //! - The number of producers is limited too (P13). If there are too many, or memory is short (`forget.rs`), the one
 //!   whose last publish is the oldest is forgotten.
-//! - Ids that were made from a text belong to no producer. The last of them are remembered, up to a limit of their own.
+//! - Ids that were made from a text belong to no producer. `text_ids.rs` says how long they are remembered.
 //! - The age of a publish is checked when it is looked up. The times are those of the broker's wall clock, as in the
 //!   frames.
 //! - Before messages are removed from the log, their publishes are written to a file ([`store_below`]). The next start
@@ -29,13 +29,14 @@ pub(crate) use crate::engine::format::producers::{Id, StoredPublish};
 use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::io::{Io, StorageError};
+use crate::engine::log::text_ids::TextIds;
 use crate::engine::log::{Log, LogHandle, clean, files};
 use crate::engine::ordered::sort_by_key;
 use crate::engine::settings::{Policy, Setting};
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use bytes::Bytes;
-use core::ops::RangeInclusive;
+use core::ops::{Range, RangeInclusive};
 
 /// A file takes whole blocks of the file system.
 const BLOCK_BYTES: u64 = 4096;
@@ -89,18 +90,21 @@ pub(crate) async fn store_below(io: &Io, log: &LogHandle, end: u64) -> Result<()
         if end == log.next() && end == log.own_durable() {
             log.checkpoint_transactions();
         }
+        log.retention.begin_storing_freed_ids();
         let (transactions, age_ms_max) = (log.forced_transactions(), log.rules.dedup.age_ms_max);
         (
             log.identity.dir.clone(),
             log.dedup.encode_below(end, closed, &transactions, &log.identity.id, io.now().wall_ms, age_ms_max),
         )
     };
-    let Some(file) = file else { return Ok(()) };
-    clean::clear(io, log).await?;
-    // Write the file even if its content is the same: the last one may be only in the page cache (crash story: *ACKED
-    // from the cache*).
-    files::replace(io, &dir, &layout::producers(&dir), Bytes::from(file)).await?;
-    log.borrow_mut().dedup.is_stored = true;
+    if let Some(file) = file {
+        clean::clear(io, log).await?;
+        // Write the file even if its content is the same: the last one may be only in the page cache (crash story:
+        // *ACKED from the cache*).
+        files::replace(io, &dir, &layout::producers(&dir), Bytes::from(file)).await?;
+        log.borrow_mut().dedup.is_stored = true;
+    }
+    log.borrow_mut().retention.freed_ids_stored();
     Ok(())
 }
 
@@ -149,6 +153,36 @@ impl LogHandle {
         batches
     }
 
+    /// The text ids of the publishes with one of these offsets, each with all offsets of its publish.
+    pub(crate) fn text_ids_within(&self, offsets: Range<u64>) -> Vec<(Id, Range<u64>)> {
+        self.borrow().dedup.texts.within(offsets).map(|(id, publish)| (id, publish.offsets())).collect()
+    }
+
+    /// Frees the text id of the cancelled publish at this offset.
+    pub(crate) fn free_cancelled_id(&self, id: Id, offset: u64) {
+        let log = &mut *self.borrow_mut();
+        if log.dedup.texts.within(offset..offset + 1).any(|(other, _)| other == id) {
+            log.dedup.texts.free(id);
+            log.retention.note_freed_id(offset);
+        }
+    }
+
+    /// Frees a text id if it has left the window, unless its job `is_unfinished`.
+    pub(crate) fn expire_id(&self, id: Id, is_unfinished: impl Fn(Range<u64>) -> bool) {
+        let log = &mut *self.borrow_mut();
+        let oldest_ms = oldest_ms(log.io.now().wall_ms, log.rules.dedup.age_ms_max);
+        if log.dedup.texts.used_beyond_window(id, oldest_ms).is_some_and(|publish| !is_unfinished(publish.offsets())) {
+            log.dedup.texts.free(id);
+        }
+    }
+
+    /// See [`Dedup::free_finished`].
+    pub(crate) fn free_finished_ids(&self, count: usize, is_unfinished: impl Fn(Range<u64>) -> bool) {
+        let log = &mut *self.borrow_mut();
+        log.dedup.free_finished(count, is_unfinished);
+        log.update_memory_usage();
+    }
+
     /// This producer has sent a batch in Kafka's protocol.
     pub(crate) fn note_kafka_producer(&self, producer: u64) {
         self.borrow_mut().dedup.note_kafka_producer(producer);
@@ -177,11 +211,11 @@ pub(crate) struct LastBatch {
 /// The publishes of producers that one topic remembers.
 #[derive(Debug, Default)]
 pub(crate) struct Dedup {
-    producers: BTreeMap<u64, Producer<u32>>,
-    texts: Producer<Id>,
-    /// How many publishes both have.
+    producers: BTreeMap<u64, Producer>,
+    pub(crate) texts: TextIds,
+    /// How many publishes the producers have.
     count: u64,
-    /// How many entries the orders of both have.
+    /// How many entries their orders have.
     entries: u64,
     /// The most bytes that the topic's `producers` file can take on the disk.
     pub(crate) room: Reservation,
@@ -196,29 +230,29 @@ pub(crate) struct Dedup {
 }
 
 #[derive(Debug, Default)]
-struct Producer<S> {
-    firsts: BTreeMap<S, StoredPublish>,
+struct Producer {
+    firsts: BTreeMap<u32, StoredPublish>,
     /// Sequences and offsets, in the order of the offsets. If a sequence was stored again, it is in here twice.
-    order: VecDeque<(S, u64)>,
+    order: VecDeque<(u32, u64)>,
     /// Its last publish came in Kafka's protocol.
     is_kafka: bool,
 }
 
-impl<S: Ord + Copy> Producer<S> {
+impl Producer {
     /// How many of its publishes are remembered.
     fn sequences_max(&self, window: Window) -> u64 {
         if self.is_kafka { window.sequences.min(KAFKA_IN_FLIGHT) } else { window.sequences }
     }
 
     /// When the publish of this entry of the order was accepted. `None`: there is no entry.
-    fn time_ms_of(&self, entry: Option<&(S, u64)>) -> Option<i64> {
+    fn time_ms_of(&self, entry: Option<&(u32, u64)>) -> Option<i64> {
         let (sequence, offset) = entry?;
         // An entry whose sequence was stored again says nothing any more, so it counts as the oldest.
         Some(self.firsts.get(sequence).filter(|first| first.offset == *offset).map_or(i64::MIN, |first| first.time_ms))
     }
 
     /// Adds a publish. Returns how many are known more.
-    fn add(&mut self, sequence: S, first: StoredPublish) -> u64 {
+    fn add(&mut self, sequence: u32, first: StoredPublish) -> u64 {
         self.order.push_back((sequence, first.offset));
         u64::from(self.firsts.insert(sequence, first).is_none())
     }
@@ -254,6 +288,19 @@ impl Dedup {
         if window.sequences == 0 { None } else { self.find(id, now_ms, window.age_ms_max) }
     }
 
+    /// The same, and also a publish whose text id is free again.
+    pub(super) fn latest(&self, id: Id, now_ms: i64, window: Window) -> Option<StoredPublish> {
+        self.known(id, now_ms, window).or_else(|| self.texts.latest(id, oldest_ms(now_ms, window.age_ms_max)))
+    }
+
+    /// Looks at `count` of the text ids that have left the window, and forgets those whose jobs are finished.
+    pub(crate) fn free_finished(&mut self, count: usize, is_unfinished: impl Fn(Range<u64>) -> bool) {
+        if self.texts.len() > 0 {
+            self.texts.free_finished(count, is_unfinished);
+            self.update_room();
+        }
+    }
+
     /// The last publish of the highest of these producers that is remembered.
     pub(crate) fn last_of(&self, producers: RangeInclusive<u64>) -> Option<(Id, StoredPublish)> {
         let (producer, entry) = self.producers.range(producers).next_back()?;
@@ -263,13 +310,11 @@ impl Dedup {
 
     /// Where this publish was stored, if it is remembered and no older than `age_ms_max`.
     fn find(&self, id: Id, now_ms: i64, age_ms_max: Option<u64>) -> Option<StoredPublish> {
-        let first = match producers::is_of_text(id) {
-            true => *self.texts.firsts.get(&id)?,
-            false => *self.producers.get(&id.0)?.firsts.get(&id.1)?,
-        };
-        // If the clock was set back, the publish seems to be in the future. Its age is then 0.
-        let age_ms = u64::try_from(now_ms.saturating_sub(first.time_ms)).unwrap_or(0);
-        age_ms_max.is_none_or(|max| age_ms <= max).then_some(first)
+        let oldest_ms = oldest_ms(now_ms, age_ms_max);
+        if producers::is_of_text(id) {
+            return self.texts.used(id, oldest_ms);
+        }
+        self.producers.get(&id.0)?.firsts.get(&id.1).copied().filter(|first| first.time_ms >= oldest_ms)
     }
 
     /// Remembers a publish that was stored. Publishes must be added in the order of their offsets.
@@ -277,12 +322,11 @@ impl Dedup {
         if window.sequences == 0 {
             return;
         }
-        self.entries += 1;
         if producers::is_of_text((producer, sequence)) {
-            self.count += self.texts.add((producer, sequence), first);
-            self.texts.keep(window.texts, None, (&mut self.entries, &mut self.count));
+            self.texts.add((producer, sequence), first, window.texts);
             return self.update_room();
         }
+        self.entries += 1;
         let entry = self.producers.entry(producer).or_default();
         if let Some((_, last)) = entry.order.back() {
             self.by_last.remove(last);
@@ -307,7 +351,7 @@ impl Dedup {
     /// When the producer that was silent longest has published last, or the oldest publish with a text id was accepted,
     /// whichever is earlier. `None`: nothing is remembered.
     pub(super) fn silent_since_ms(&self) -> Option<i64> {
-        [self.producer_silent_since_ms(), self.oldest_text_ms()].into_iter().flatten().min()
+        [self.producer_silent_since_ms(), self.texts.oldest_ms()].into_iter().flatten().min()
     }
 
     fn producer_silent_since_ms(&self) -> Option<i64> {
@@ -316,18 +360,10 @@ impl Dedup {
         entry.time_ms_of(entry.order.back())
     }
 
-    fn oldest_text_ms(&self) -> Option<i64> {
-        self.texts.time_ms_of(self.texts.order.front())
-    }
-
     /// Forgets the producer or the text id of [`Dedup::silent_since_ms`].
     pub(super) fn forget_longest_silent(&mut self) {
-        if self.silent_since_ms() == self.oldest_text_ms() {
-            let texts = self.texts.order.len();
-            self.texts.keep(texts.saturating_sub(1) as u64, None, (&mut self.entries, &mut self.count));
-            if texts < self.texts.order.capacity() / 4 {
-                self.texts.order.shrink_to_fit();
-            }
+        if self.silent_since_ms() == self.texts.oldest_ms() {
+            self.texts.forget_oldest();
         } else {
             self.keep_producers(self.producers.len() as u64 - 1);
         }
@@ -336,7 +372,7 @@ impl Dedup {
 
     /// Whether all that is remembered is of a single producer.
     pub(super) fn has_one_producer(&self) -> bool {
-        self.producers.len() == 1 && self.texts.order.is_empty()
+        self.producers.len() == 1 && self.texts.slots() == 0
     }
 
     /// Forgets the producers that were silent for the longest time, until there are no more than this.
@@ -356,7 +392,9 @@ impl Dedup {
     }
 
     fn update_room(&mut self) {
-        let room = (producers::file_bytes(self.count, 0) + self.transaction_bytes).next_multiple_of(BLOCK_BYTES);
+        let fingerprints = self.texts.len() * producers::FINGERPRINT_BYTES;
+        let room = (producers::file_bytes(self.len(), 0) + fingerprints + self.transaction_bytes)
+            .next_multiple_of(BLOCK_BYTES);
         if room != self.room.bytes() {
             self.room.set(room);
             self.needs_room.set(1);
@@ -366,7 +404,7 @@ impl Dedup {
     /// Whether this publish would take more memory, and not only the place of an older one.
     pub(crate) fn grows(&self, id: Id, window: Window) -> bool {
         match self.producers.get(&id.0) {
-            _ if producers::is_of_text(id) => window.sequences > 0 && (self.texts.order.len() as u64) < window.texts,
+            _ if producers::is_of_text(id) => window.sequences > 0 && self.texts.grows(window.texts),
             Some(producer) => (producer.order.len() as u64) < producer.sequences_max(window),
             None => window.sequences > 0 && (self.producers.len() as u64) < window.producers,
         }
@@ -380,16 +418,14 @@ impl Dedup {
         const PRODUCER_BYTES: u64 = 640;
         const TEXT_BYTES_MORE: u64 = 32;
         self.entries * PUBLISH_BYTES
-            + self.texts.order.len() as u64 * TEXT_BYTES_MORE
+            + self.texts.slots() * (PUBLISH_BYTES + TEXT_BYTES_MORE)
             + self.producers.len() as u64 * PRODUCER_BYTES
     }
 
     /// Gives memory back: forgets what exceeds the window, which may have become smaller, and what is too old.
     pub(crate) fn shrink(&mut self, now_ms: i64, window: Window) {
-        let oldest_ms = window.age_ms_max.map_or(i64::MIN, |age_ms| now_ms.saturating_sub_unsigned(age_ms));
-        let texts = if window.sequences == 0 { 0 } else { window.texts };
-        self.texts.keep(texts, Some(oldest_ms), (&mut self.entries, &mut self.count));
-        self.texts.order.shrink_to_fit();
+        let oldest_ms = oldest_ms(now_ms, window.age_ms_max);
+        self.texts.shrink(if window.sequences == 0 { 0 } else { window.texts }, oldest_ms);
         for entry in self.producers.values_mut() {
             entry.keep(window.sequences, Some(oldest_ms), (&mut self.entries, &mut self.count));
             entry.order.shrink_to_fit();
@@ -407,7 +443,12 @@ impl Dedup {
             && let Some(time_ms) = frame.time_ms()
         {
             let is_from_kafka = self.is_from_kafka(frame, id);
-            self.note(id, StoredPublish { offset: frame.offset, count: frame.count as u32, time_ms }, window);
+            let fingerprint = if producers::is_of_text(id) { frame.fingerprint() } else { None };
+            self.note(
+                id,
+                StoredPublish { offset: frame.offset, count: frame.count as u32, time_ms, fingerprint },
+                window,
+            );
             if is_from_kafka {
                 self.note_kafka_producer(id.0);
             }
@@ -439,7 +480,7 @@ impl Dedup {
             let firsts = entry.firsts.iter().filter(|(_, first)| first.offset < end);
             found.extend(firsts.map(|(sequence, first)| ((*producer, *sequence), *first)));
         }
-        found.extend(self.texts.firsts.iter().filter(|(_, first)| first.offset < end).map(|(id, first)| (*id, *first)));
+        found.extend(self.texts.within(0..end));
         sort_by_key(&mut found, |(_, first)| first.offset);
         found
     }
@@ -465,8 +506,13 @@ impl Dedup {
 
     /// How many publishes are remembered.
     pub(crate) fn len(&self) -> u64 {
-        self.count
+        self.count + self.texts.len()
     }
+}
+
+/// The time of the oldest publish that is young enough. If the clock was set back, later ones are too.
+fn oldest_ms(now_ms: i64, age_ms_max: Option<u64>) -> i64 {
+    age_ms_max.map_or(i64::MIN, |age_ms| now_ms.saturating_sub_unsigned(age_ms))
 }
 
 /// Kafka numbers the records, not the batches, and begins again at 0 after 31 bits.
@@ -485,7 +531,7 @@ mod tests {
     const LOG_ID: LogId = [7; 16];
 
     fn first(offset: u64) -> StoredPublish {
-        StoredPublish { offset, count: 1, time_ms: 1000 + offset as i64 }
+        StoredPublish { offset, count: 1, time_ms: 1000 + offset as i64, fingerprint: None }
     }
 
     fn noted(ids: &[Id], window: Window) -> Dedup {
@@ -514,10 +560,17 @@ mod tests {
         assert!(dedup.find((1, 1), 1501, Some(500)).is_none());
         assert!(dedup.find((1, 1), i64::MAX, None).is_some());
         assert!(dedup.find((1, 1), i64::MIN, Some(0)).is_some(), "the clock was set back");
-        dedup.note((1, 1), StoredPublish { offset: 9, count: 3, time_ms: 2000 }, Window { sequences: 2, ..WIDE });
+        dedup.note(
+            (1, 1),
+            StoredPublish { offset: 9, count: 3, time_ms: 2000, fingerprint: None },
+            Window { sequences: 2, ..WIDE },
+        );
         dedup.note((1, 2), first(12), Window { sequences: 2, ..WIDE });
         // The first entry of the sequence is dropped, but the publish of the second entry stays.
-        assert_eq!(dedup.find((1, 1), 2000, Some(5)), Some(StoredPublish { offset: 9, count: 3, time_ms: 2000 }));
+        assert_eq!(
+            dedup.find((1, 1), 2000, Some(5)),
+            Some(StoredPublish { offset: 9, count: 3, time_ms: 2000, fingerprint: None })
+        );
     }
 
     #[test]

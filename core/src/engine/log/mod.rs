@@ -51,6 +51,7 @@ pub(crate) mod sidecar;
 pub(crate) mod snapshot;
 mod space;
 pub(crate) mod storage;
+mod text_ids;
 mod transactions;
 pub(crate) mod unpacked;
 pub(crate) mod walk;

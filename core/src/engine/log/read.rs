@@ -390,7 +390,9 @@ async fn raw_if_unchanged(
         if needs_unpacking(&frame) || frame.is_run_without_messages() {
             return false;
         }
-        let is_decodable = |_, it: Message<'_>| (decodes_all || it.has_all_values()) && it.id_text().is_none();
+        let is_decodable = |_, it: Message<'_>| {
+            (decodes_all || it.has_all_values()) && it.id_text().is_none() && it.fingerprint.is_none()
+        };
         if (!decodes_all || may_have_id_texts) && frame.visit_messages(is_decodable) == Some(false) {
             return false;
         }

@@ -51,6 +51,13 @@ pub(super) struct Retention {
     prepared: u64,
     /// The publishes below this offset should be stored, so that the next start need not read these closed segments.
     closed: u64,
+    /// The lowest offset of a cancelled job whose id is free, and may still be in that file.
+    ///
+    /// Crash story: retention removed the job, so the journal dropped its cancellation. The next start read the id from
+    /// the file, and took the new job for a duplicate (P16). So the file is written again first.
+    freed_id: Option<u64>,
+    /// The same for those that the file lacks which is being written.
+    freed_id_being_stored: Option<u64>,
     pub(super) preparing: bool,
     /// The log start that is written with every slot from now on. Readers see it when it is anchored.
     pub(super) recorded: u64,
@@ -116,6 +123,30 @@ impl Retention {
 
     fn goal(&self) -> u64 {
         self.reprieves.iter().map(|reprieve| reprieve.first).fold(self.wanted, u64::min).max(self.allowed)
+    }
+
+    /// The id of the cancelled job at this offset is free.
+    pub(super) fn note_freed_id(&mut self, offset: u64) {
+        self.freed_id = Some(self.freed_id.map_or(offset, |lowest| lowest.min(offset)));
+    }
+
+    pub(super) fn begin_storing_freed_ids(&mut self) {
+        self.freed_id_being_stored = self.freed_id_being_stored.into_iter().chain(self.freed_id.take()).min();
+    }
+
+    pub(super) fn freed_ids_stored(&mut self) {
+        self.freed_id_being_stored = None;
+    }
+
+    /// Whether the `producers` file must be written again before the start moves to its goal.
+    fn has_stale_ids(&self) -> bool {
+        let mut freed = self.freed_id.into_iter().chain(self.freed_id_being_stored);
+        self.goal() > self.recorded && freed.any(|offset| offset < self.goal())
+    }
+
+    /// How far the log start may move now.
+    fn next_start(&self) -> u64 {
+        if self.has_stale_ids() { self.recorded } else { self.goal().min(self.prepared) }
     }
 
     /// Returns its end. What a client purges gets none.
@@ -190,7 +221,8 @@ impl LogHandle {
 
     /// Every work queue has durably finished the jobs below this offset. `None`: there are no queues.
     pub(crate) fn set_first_unfinished(&self, first: Option<Offset>) {
-        self.borrow_mut().retention.first_unfinished = first.map(|offset| offset.0);
+        let (log, first) = (&mut *self.borrow_mut(), first.map(|offset| offset.0));
+        (log.retention.first_unfinished, log.dedup.texts.first_unfinished) = (first, first);
     }
 
     /// The first unfinished job, if `retain-age` or `retain-bytes` would have removed it and spares it.
@@ -392,13 +424,13 @@ impl Log {
             return None;
         }
         let to_store = retention.goal().max(retention.closed);
-        if to_store > retention.prepared && !retention.preparing {
+        if (to_store > retention.prepared || retention.has_stale_ids()) && !retention.preparing {
             retention.preparing = true;
-            return Some(RetentionStep::Prepare(to_store));
+            return Some(RetentionStep::Prepare(to_store.max(retention.prepared)));
         }
         // A roll anchors anyway, so wait for it, unless it can't begin because the disk is full.
         let no_roll = self.roll == Roll::No || (self.roll == Roll::Wanted && self.space.full && !retention.rolls);
-        if retention.goal().min(retention.prepared) > self.start() && no_roll && self.can_anchor() {
+        if retention.next_start() > self.start() && no_roll && self.can_anchor() {
             self.record_start();
             self.watermark.begin_anchoring();
             return Some(RetentionStep::Anchor);
@@ -435,7 +467,7 @@ impl Log {
 
     /// If a new log start is wanted and prepared, the next anchoring records it.
     pub(super) fn record_start(&mut self) {
-        let start = self.retention.goal().min(self.retention.prepared);
+        let start = self.retention.next_start();
         self.retention.recorded = self.retention.recorded.max(start);
     }
 

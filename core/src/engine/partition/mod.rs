@@ -15,7 +15,7 @@
 //! | `log_set.rs`, `rotation.rs` | requests for all partitions of a topic |
 //! | `priorities.rs` | partitions as priorities |
 //! | `jobs.rs` | what scripts need of work queues |
-//! | `unfinished.rs` | retention and unfinished jobs |
+//! | `unfinished.rs`, `job_ids.rs` | what retention and deduplication need to know of jobs |
 //! | `removal.rs` | deletion |
 //! | `upkeep.rs` | what maintenance and replication need |
 //! | `committing.rs` | what the commit log needs |
@@ -32,6 +32,7 @@ mod cursor;
 mod first_use;
 mod group_file;
 mod groups;
+mod job_ids;
 mod jobs;
 mod log_set;
 mod missing_queues;
@@ -93,6 +94,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use commits::Commits;
 use groups::Groups;
+use job_ids::CancelledIds;
 use queue::Queue;
 use queues::Queues;
 use reading::Reads;
@@ -124,6 +126,7 @@ pub(crate) struct Partition {
     /// See `missing_queues.rs`.
     missing_queues: Vec<String>,
     removed_jobs: RemovedJobs,
+    cancelled_ids: CancelledIds,
     reads: Reads,
     watches: WatchList,
     alterations: Alterations,
@@ -163,6 +166,7 @@ impl Partition {
             queues: Queues::new(&topic),
             missing_queues: Vec::new(),
             removed_jobs: RemovedJobs::default(),
+            cancelled_ids: CancelledIds::default(),
             reads: Reads::new(&topic),
             watches: WatchList::default(),
             alterations: Alterations::new(cx, &topic),
@@ -358,6 +362,7 @@ impl Partition {
         let lowest = if self.missing_queues.is_empty() { lowest } else { Some(Offset(0)) };
         self.log().set_consumed(lowest.map(|offset| self.log().skip_hidden_for_retention(offset)));
         self.update_first_unfinished();
+        self.free_cancelled_ids();
     }
 
     /// An effect that one of its logs has started without a task has ended. The result of a write can arrive later than

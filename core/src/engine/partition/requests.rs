@@ -152,10 +152,7 @@ impl Partition {
                 let (queue, topic) = self.queue(group)?;
                 queue.extend(cx, topic, op, Offset(offset), queue.lease_ms(cx, lease_ms))
             }
-            QueueCommand::Cancel { ref offsets } => {
-                let (queue, topic) = self.queue(group)?;
-                queue.cancel(cx, topic, op, offsets)
-            }
+            QueueCommand::Cancel { ref offsets } => self.cancel(cx, op, group, offsets),
             QueueCommand::Reject { offset, ref error } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.reject_job(cx, topic, op, Offset(offset), error.as_deref())

@@ -338,11 +338,23 @@ impl LogInspection {
         self.queues.iter_mut().for_each(|queue| queue.give_back(redo));
     }
 
+    /// Call this after each publish. It may have pushed an id out of the window, which stays only if a queue has not
+    /// finished its job (P13, P16).
+    fn forget_finished_ids(&mut self) {
+        let queues = &self.queues;
+        if !queues.is_empty() {
+            self.dedup.free_finished(2, |jobs| queues.iter().any(|queue| !queue.state.has_finished(jobs.clone())));
+        }
+    }
+
     /// Takes note of a frame. Returns false if it is one of a journal and no operation.
     fn note(&mut self, frame: &Frame<'_>, window: Window) -> bool {
         match self.group {
             None if frame.offset < self.stored_below => {}
-            None => self.dedup.note_frame(frame, window),
+            None => {
+                self.dedup.note_frame(frame, window);
+                self.forget_finished_ids();
+            }
             Some(_) if frame.kind == Kind::Padding => {}
             Some(_) => {
                 let operation = (frame.kind == Kind::QueueOperation).then(|| &frame.payload[PREFIX_BYTES..]);
@@ -600,6 +612,7 @@ pub(super) async fn again(io: &Io, config: &Config, found: &mut LogInspection) -
     let log = LogInspection::new(&found.name, found.group.as_deref(), config.index_stride_bytes);
     let mut unread = read_metadata_files_of(io, log).await?;
     choose_what_to_read(core::slice::from_mut(&mut unread), config.check_before_ready_bytes);
+    unread.log.dedup.texts.first_unfinished = found.dedup.texts.first_unfinished;
     let mut redo = Redo::default();
     redo.keep(found.toml.log_id, mem::take(&mut found.pending));
     let mut log = read_segments(io, config, unread, &redo.into()).await?;
@@ -851,6 +864,9 @@ async fn read_segments(
     for queue in queues {
         log.queues.push(read_segments_of(io, config, queue.log, queue.segments, redo).await?);
     }
+    if let Some(first) = log.queues.iter().map(|queue| queue.state.confirmed()).min() {
+        log.dedup.texts.first_unfinished = Some(first);
+    }
     read_segments_of(io, config, log, segments, redo).await
 }
 
@@ -875,6 +891,7 @@ async fn read_segments_of(
     topic.stored_below = producers.below;
     for (id, publish) in producers.publishes {
         topic.dedup.note(id, publish, window);
+        topic.forget_finished_ids();
     }
     let first = listed[0].base;
     if !topic.transactions.is_stored() || producers.below < first {

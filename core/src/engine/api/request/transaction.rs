@@ -1,7 +1,8 @@
 //! A transaction of the line protocol or of Redis, and the rules for its parts.
 
-use crate::engine::api::{GroupCommand, Level, Publish, QueueCommand, Request};
+use crate::engine::api::{Content, GroupCommand, Level, Publish, QueueCommand, Request};
 use crate::engine::error::{Code, RequestError};
+use crate::engine::format::fingerprint;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -67,7 +68,30 @@ impl Transaction {
     pub(crate) const UNDONE: &str = "nothing of the transaction was done";
 
     pub(crate) fn new(level: Level, parts: Vec<Request>) -> Result<Transaction, RequestError> {
-        Ok(Transaction { level: Transaction::level_of(level, &parts)?, parts })
+        let mut transaction = Transaction { level: Transaction::level_of(level, &parts)?, parts };
+        transaction.extend_fingerprint();
+        Ok(transaction)
+    }
+
+    /// An id stands for the whole transaction, so its fingerprint must cover all publishes (P16).
+    fn extend_fingerprint(&mut self) {
+        if self.publishes().all(|publish| publish.content.fingerprint().is_none()) {
+            return;
+        }
+        let batches = Vec::from_iter(self.publishes().map(|publish| publish.content.to_batch()));
+        let whole = fingerprint::of(batches.iter().flat_map(|batch| batch.messages()));
+        for part in &mut self.parts {
+            let content = match part {
+                Request::Publish(publish) => &mut publish.content,
+                Request::Prioritized { publish, .. } => &mut publish.content,
+                _ => continue,
+            };
+            if let Content::Batch(batch) | Content::Single(batch) = content
+                && batch.fingerprint().is_some()
+            {
+                batch.set_fingerprint(whole);
+            }
+        }
     }
 
     /// Checks a transaction, and returns the highest level that it or a part names. At most one publish has an id,

@@ -47,7 +47,7 @@ impl LogHandle {
         log.segments.active_mut().index.note_compressed();
         log.note_records(offset..log.next(), transaction, head.producer_epoch);
         if let Some(id) = publish.id {
-            log.dedup.note(id, StoredPublish { offset, count, time_ms }, log.rules.dedup);
+            log.dedup.note(id, StoredPublish { offset, count, time_ms, fingerprint: None }, log.rules.dedup);
         }
         if batch.due().needs_look_ahead() {
             log.hints.note_scheduled(log.next());

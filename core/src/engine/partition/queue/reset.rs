@@ -9,8 +9,9 @@ use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::format::cancellations;
 use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::{cancellations, journal};
+use crate::engine::log::admit::JournalAppend;
 use crate::engine::log::commit::PendingReply;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
 use crate::engine::ordered::OrderedSet;
@@ -101,9 +102,17 @@ impl Queue {
         if offsets.is_empty() {
             return Ok(Outcome::Done(Reply::Done));
         }
-        let Some(at) = self.append_confirmation(cx, &offsets, Some(cancellations::MARK))? else {
-            return Ok(self.journal.wait_for_room(cx));
+        self.journal.flush(cx, &self.share);
+        let runs = journal::runs(offsets.iter().map(|offset| offset.0));
+        let record = journal::encode_confirm(&[&runs[..], &[cancellations::RETRIED, cancellations::MARK]].concat());
+        let at = match self.journal.append(cx, &record) {
+            JournalAppend::At(at) => Offset(at),
+            JournalAppend::Later => return Ok(self.journal.wait_for_room(cx)),
+            JournalAppend::Full => return Err(self.no_room()),
         };
+        for (first, count) in runs {
+            self.share.change_cancellations(|cancellations| cancellations.add_retried(first..first + u64::from(count)));
+        }
         cx.outbox.push(op.id, Output::Held(Reply::Done));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
         self.note_cancelled(cx, topic, &offsets);

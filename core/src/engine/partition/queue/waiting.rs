@@ -168,6 +168,22 @@ impl Queue {
         (pending.count() + backlog.filter(|entry| !entry.is_taken()).count()) as u64 + unseen
     }
 
+    /// Whether none of these jobs can be delivered any more.
+    pub(in crate::engine::partition) fn has_finished(&self, jobs: Range<u64>) -> bool {
+        self.share.has_finished(jobs)
+    }
+
+    /// The cancellations that it remembers.
+    pub(in crate::engine::partition) fn cancelled(&self) -> impl Iterator<Item = Range<u64>> {
+        self.share.cancellations().ranges()
+    }
+
+    /// Whether a client has cancelled all these jobs.
+    pub(in crate::engine::partition) fn has_withdrawn(&self, mut jobs: Range<u64>) -> bool {
+        let cancellations = self.share.cancellations();
+        jobs.all(|job| job < self.toml.begins || (cancellations.contains(job) && !cancellations.is_retried(job)))
+    }
+
     /// Its escaped name.
     pub(in crate::engine::partition) fn full_name(&self) -> &str {
         &self.full_name
