@@ -54,8 +54,61 @@ fn a_waiting_reader_gets_the_first_message_of_a_stream_that_was_deleted() {
     let (mut h, [reader, writer, _]) = connected(Config::default());
     ask(&mut h, writer, "XADD s * n old; XADD s * n old");
     assert_eq!(ask(&mut h, reader, "XREAD BLOCK 0 STREAMS s $"), "");
-    assert_eq!(ask(&mut h, writer, "DEL s; XADD s * n new"), ":1 0-1");
-    assert_eq!(told(&h.replies(reader)), "s 0-1 n new");
+    assert_eq!(ask(&mut h, writer, "DEL s; XADD s * n new"), ":1 2-1");
+    assert_eq!(told(&h.replies(reader)), "s 2-1 n new");
+}
+
+#[test]
+fn p2_for_a_day_a_stream_that_returns_after_del_continues_its_ids() {
+    let restarted = |h: &mut Harness| {
+        h.kill_and_restart(plain());
+        h.connect()
+    };
+    let (mut h, [client, ..]) = connected(plain());
+    assert_eq!(ask(&mut h, client, "XADD s * n a; XADD s * n b; DEL s; EXISTS s"), "0-1 1-1 :1 :0");
+    let client = restarted(&mut h);
+    h.step_wall_ms(23 * 3_600_000);
+    assert_eq!(ask(&mut h, client, "XGROUP CREATE s g $ MKSTREAM; XLEN s; DEL s"), "+OK :0 :1");
+    assert_eq!(common::ask(&mut h, "CREATE @s\n"), "CREATED s\n");
+    let client = restarted(&mut h);
+    assert_eq!(ask(&mut h, client, "XADD s * n c; XREAD STREAMS s 1-1; XLEN s"), "2-1 s 2-1 n c :1");
+    assert_eq!(ask(&mut h, client, "XGROUP CREATE s g 0; XREADGROUP GROUP g c STREAMS s >"), "+OK s 2-1 n c");
+    assert!(ask(&mut h, client, "XINFO STREAM s").contains("entries-added :1 "));
+    assert!(reports(&h, "UNKNOWN_FILE").is_empty());
+
+    // Any other deletion begins anew, and so does a stream that stays away for longer.
+    assert_eq!(common::ask(&mut h, "DELETE @s\n"), "DELETED s\n");
+    let client = restarted(&mut h);
+    assert_eq!(ask(&mut h, client, "XADD s * n d; DEL s"), "0-1 :1");
+    h.step_wall_ms(25 * 3_600_000);
+    assert_eq!(ask(&mut h, client, "XADD s * n e"), "0-1");
+}
+
+#[test]
+fn p2_after_a_crash_in_any_step_of_del_no_id_is_used_again() {
+    for steps in 0.. {
+        let (mut h, [client, ..]) = connected(plain());
+        ask(&mut h, client, "XADD s * n a; XADD s * n b");
+        h.post(client, &resp("DEL s"));
+        let is_done = !(0..steps).all(|_| h.step());
+        h.kill_and_restart(plain());
+        let client = h.connect();
+        assert_eq!(ask(&mut h, client, "XADD s * n c"), "2-1", "after {steps} steps");
+        if is_done {
+            return assert!(steps > 5);
+        }
+    }
+}
+
+#[test]
+fn p11_del_goes_on_if_the_end_of_its_stream_has_no_room_yet() {
+    let (mut h, [client, ..]) = connected(plain());
+    ask(&mut h, client, "XADD s * n a");
+    h.fail_next(|_, path| path == "topics/.streams.tmp", plimsoll_core::effect::IoErrorKind::NoSpace);
+    assert_eq!((ask(&mut h, client, "DEL s"), h.unfired_failures()), (":1".into(), 0));
+    h.kill_and_restart(plain());
+    let client = h.connect();
+    assert_eq!(ask(&mut h, client, "XADD s * n b"), "1-1");
 }
 
 #[test]

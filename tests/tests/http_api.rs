@@ -477,6 +477,9 @@ fn p16_an_idempotency_key_is_an_id() {
         assert!(!is_duplicate(line, key, &body), "{key}");
         assert!(is_duplicate(line, key, &body) && is_duplicate(line, &format!("\"{key}\""), &body), "{key}");
     }
+    let other = json!({"value": "other"}).to_string();
+    let (status, _, answer) = request(&address, PUBLISH, &[JSON[0], ("Idempotency-Key", "order 17")], &other);
+    assert!(status == 400 && answer.contains("another key or value"), "{answer}");
     // The id of the body is used instead, and it is not the text 7:1.
     assert!(!is_duplicate(PUBLISH, "order 17", &json!({"value": "e", "id": "7:1"})));
     assert_eq!(broker.read_all(None), [b"a", b"b", b"c", b"d", b"e"]);

@@ -193,7 +193,11 @@ fn random_commands_get_the_replies_of_redis() {
         let (mut ours, mut theirs) = (Connection::open(broker.address()), Connection::open(&redis.address));
         for connection in [&mut ours, &mut theirs] {
             call(connection, &["HELLO", if seed % 2 == 0 { "2" } else { "3" }]);
-            call(connection, &[Vec::from([b"DEL".to_vec()]), choices("stream")].concat());
+        }
+        for stream in choices("stream") {
+            // After a DEL the ids would continue, and the commands name only the first few.
+            call(&mut ours, &[b"DELETE".to_vec(), [b"@", &stream[..]].concat()]);
+            call(&mut theirs, &[b"DEL".to_vec(), stream]);
         }
         let (mut draws, mut story, mut has_trimmed) = (Draws::new(seed), String::new(), false);
         for _ in 0..40 {

@@ -48,6 +48,9 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
         }
         begin(history, operation, moment);
         shares::sent(history, &sent, operation);
+        if let Operation::Topic(topic, TopicOp::Delete) = *operation {
+            topics::deletion_sent(history, topic, &sent);
+        }
         queues::sent(history, operation);
         limits::sent(history, operation);
         if let Operation::Log(log, op) = operation {
@@ -326,6 +329,7 @@ fn answered_one(
         }
         (Operation::Topic(topic, op @ (TopicOp::Create | TopicOp::Grow { .. })), Outcome::Done { .. }) => {
             let partitions = topics::find_logs(history, *topic, disks.primary);
+            topics::continues_ids(history, *topic)?;
             let topic = &mut history.topics[*topic];
             topic.unfinished = None;
             if partitions < topic.plan.partitions || topic.logs.len() < partitions {

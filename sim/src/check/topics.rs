@@ -2,11 +2,12 @@
 //! old history.
 
 use super::{durability, queues, topic_groups};
+use crate::clients::ALL_REDIS;
 use crate::disk::SimDisk;
-use crate::history::History;
 use crate::history::call::{Group, Moment, Operation, Queue};
-use crate::history::log::{Follower, Log, PARTITIONS_MAX};
+use crate::history::log::{DeletionRequest, Follower, Log, PARTITIONS_MAX};
 use crate::history::register::{Cell, YES};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use crate::stored::image;
 use plimsoll_core::engine::format::layout;
@@ -26,6 +27,7 @@ pub(super) fn find_logs(history: &mut History, topic: usize, disk: &SimDisk) -> 
         if known.is_none() {
             let now = history.tick();
             let mut log = Log { topic, index, id: toml.log_id, stored_name, ..Log::default() };
+            (log.first, log.purged_below) = (toml.begins, toml.begins);
             let first = if index == 0 { log.id } else { history.logs[logs[0]].id };
             log.topic_id = SipHasher24::new_with_key(&first).hash(b"the id of a topic").as_u128() >> 1;
             log.cells.settle(Cell::Exists, YES, now, now);
@@ -130,6 +132,33 @@ pub(super) fn may_copy_settings(history: &mut History, source: usize, queue: Que
             }
         }
     }
+}
+
+pub(super) fn deletion_sent(history: &mut History, topic: usize, sent: &OpenRequest) {
+    let is_by_redis = ALL_REDIS.contains(&sent.client);
+    let request = DeletionRequest { sent: sent.moment, forward_ms: history.forward_ms, is_by_redis };
+    if let Some(log) = history.topics[topic].logs.first().filter(|_| sent.has_rights) {
+        history.logs[*log].deletions.push(request);
+    }
+}
+
+/// A topic was created. If Redis's DEL has deleted it in this process, it uses none of its old ids (P2).
+pub(super) fn continues_ids(history: &mut History, topic: usize) -> Check {
+    const DAY_MS: i64 = 24 * 3_600_000;
+    let [log] = history.topics[topic].logs[..] else { return Ok(()) };
+    let Some(old) = history.logs[..log].iter().rfind(|it| (it.topic, it.index) == (topic, 0)) else { return Ok(()) };
+    let [DeletionRequest { sent, forward_ms, is_by_redis: true }] = old.deletions[..] else { return Ok(()) };
+    let (first, end) = (history.logs[log].first, old.durable_end(sent));
+    if sent > history.process.started && history.forward_ms < forward_ms + DAY_MS {
+        history.count("streams that return");
+        if first < end {
+            return broken(
+                "P2",
+                format!("{} ended at {end} before its DEL, and begins at {first}", history.address(log)),
+            );
+        }
+    }
+    Ok(())
 }
 
 /// After a start a topic has all its partitions, and a creation, growth or deletion has left no others.

@@ -77,6 +77,13 @@ pub(crate) struct LogEntry {
     pub(crate) durable: Moment,
 }
 
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DeletionRequest {
+    pub(crate) sent: Moment,
+    pub(crate) forward_ms: i64,
+    pub(crate) is_by_redis: bool,
+}
+
 /// A consumer has a message for itself.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lease {
@@ -162,6 +169,10 @@ pub(crate) struct Log {
     pub(crate) starts: BTreeMap<u64, Moment>,
     /// The highest start that a primary has written. No reader may have seen it, and a copy may lack it.
     pub(crate) written_start: u64,
+    /// Its first offset, which is above 0 if it continues a deleted stream.
+    pub(crate) first: u64,
+    /// The requests that were sent to delete it.
+    pub(crate) deletions: Vec<DeletionRequest>,
     /// Clients have asked to remove the messages below this.
     pub(crate) purged_below: u64,
     /// Publishes without a reply that trim it, each with how many messages it keeps.
@@ -265,15 +276,18 @@ impl Log {
 
     /// Everything below this was known to be durable before that moment.
     pub(crate) fn durable_end(&self, before: Moment) -> u64 {
-        self.entries.iter().rfind(|(_, entry)| entry.durable < before).map_or(0, |(offset, _)| offset + 1)
+        self.entries.iter().rfind(|(_, entry)| entry.durable < before).map_or(self.first, |(offset, _)| offset + 1)
     }
 
     pub(crate) fn replicated_end(&self) -> u64 {
-        self.entries.iter().rfind(|(_, entry)| entry.level == Level::Replicated).map_or(0, |(offset, _)| offset + 1)
+        self.entries
+            .iter()
+            .rfind(|(_, entry)| entry.level == Level::Replicated)
+            .map_or(self.first, |(offset, _)| offset + 1)
     }
 
     /// Everything below this was known to be removed before that moment.
     pub(crate) fn start(&self, before: Moment) -> u64 {
-        self.starts.iter().rfind(|(_, since)| **since < before).map_or(0, |(start, _)| *start)
+        self.starts.iter().rfind(|(_, since)| **since < before).map_or(self.first, |(start, _)| *start)
     }
 }

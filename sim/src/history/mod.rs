@@ -382,7 +382,7 @@ impl History {
 
     /// The log can't be longer.
     pub(crate) fn end_max(&self, log: usize) -> u64 {
-        let known = self.logs[log].entries.keys().next_back().map_or(0, |last| last + 1);
+        let known = self.logs[log].entries.keys().next_back().map_or(self.logs[log].first, |last| last + 1);
         let markers = self.logs[log].transactional.len();
         let end = known + (self.unplaced(log).count() + markers) as u64;
         // Each queue with dead letters can have retried every message.

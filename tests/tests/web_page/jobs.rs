@@ -52,10 +52,11 @@ fn the_api_finds_promotes_and_rejects_a_job() {
 fn shop_with_old_ids(address: &str) {
     let mut client = Connection::open(address);
     assert_eq!(client.ask("CREATE @orders dedup-texts=1"), "CREATED orders");
-    assert_eq!(client.ask("OPEN @orders bill start"), "OPENED 0 new");
     for n in 0..12 {
         assert_eq!(client.ask(&format!("PUBN @orders DURABLE 1 id=order-{n} key=anna\nx")), format!("OK {n} DURABLE"));
     }
+    // An earlier queue would keep the ids of its jobs.
+    assert_eq!(client.ask("OPEN @orders bill start"), "OPENED 0 new");
 }
 
 #[test]

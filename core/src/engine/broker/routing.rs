@@ -16,7 +16,7 @@ use crate::engine::context::limits::Limit;
 use crate::engine::effect::ConnectionId;
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
-use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::producers::is_of_text;
 use crate::engine::format::schedule::ScheduleKey;
 use crate::engine::format::{layout, names};
 use crate::engine::log::admit::{frame_bytes, only_for_commits};
@@ -290,7 +290,8 @@ impl Broker {
     #[inline]
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
         if publish.content.has_id_text()
-            && let wait @ Outcome::Wait(_) = self.maintenance.enable_features(&mut self.cx, FrameFeatures::ID_TEXTS)?
+            && let wait @ Outcome::Wait(_) =
+                self.maintenance.enable_features(&mut self.cx, publish.content.id_features())?
         {
             return Ok(wait);
         }
@@ -319,6 +320,16 @@ impl Broker {
                 let settings = initial_settings(cx, op);
                 return self.auto_create(op, name, settings).unwrap_or_else(|| Err(self.partitions.missing(name)));
             };
+        let partition = match publish.id {
+            Some(id) if is_of_text(id) => {
+                let target = partition.id();
+                if let Some(cause) = partitions.check_text_id(cx, target, id, publish)? {
+                    return Ok(Outcome::wait([cause]));
+                }
+                partitions.get_mut(target).expect("it was just found")
+            }
+            _ => partition,
+        };
         if op.knows_partitions && partition.count() > 1 {
             cx.outbox.push(op.id, Output::Label(PartitionLabel::Index(partition.index())));
         }
@@ -401,7 +412,7 @@ impl Broker {
             cx.report("WARN", [("message", FieldValue::Text(warning))]);
         }
         Some(match cx.config.auto_create {
-            true => catalogue.begin_topic(cx, partitions, name, settings, op.caller.address()),
+            true => catalogue.begin_topic(cx, partitions, name, settings, op),
             false => self.create_if_allowed(op, name, settings),
         })
     }
@@ -410,16 +421,16 @@ impl Broker {
         let Broker { cx, sessions, partitions, catalogue, .. } = self;
         let create = command::Create { topic: Some(name.into()), settings: Box::default() };
         sessions.authorize(cx, partitions.topics(), op, &create.into())?;
-        catalogue.begin_topic(cx, partitions, name, settings, op.caller.address())
+        catalogue.begin_topic(cx, partitions, name, settings, op)
     }
 
     // ---- operations on several partitions ----
 
     fn transact(&mut self, op: &Operation, transaction: &Transaction) -> HandlerResult {
-        if transaction.publishes().any(|publish| publish.content.has_id_text())
-            && let wait @ Outcome::Wait(_) = self.maintenance.enable_features(&mut self.cx, FrameFeatures::ID_TEXTS)?
-        {
-            return Ok(wait);
+        for Publish { content, .. } in transaction.publishes().filter(|publish| publish.content.has_id_text()) {
+            if let wait @ Outcome::Wait(_) = self.maintenance.enable_features(&mut self.cx, content.id_features())? {
+                return Ok(wait);
+            }
         }
         if self.cx.lacks_store {
             self.admit_without_store(op, transaction.level)?;

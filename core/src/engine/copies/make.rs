@@ -292,8 +292,8 @@ async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
         copies.borrow_mut().found_damage(dir.into(), target, None);
     } else if path == layout::HISTORY || path == layout::HISTORY_SPARE {
         copies.borrow().recorder().change(|_| {});
-    } else if path.ends_with(layout::INDEX_SUFFIX) {
-        // A reader rebuilds a missing index.
+    } else if path.ends_with(layout::INDEX_SUFFIX) || path == layout::STREAMS {
+        // A reader rebuilds a missing index, and the next DEL the file of deleted streams.
         let _ = first.remove(path).await;
     } else if path == layout::SETTINGS && !copies.borrow().is_in_pair() && read_whole(first, path).await.is_err() {
         // Only a pair rewrites this file. A pair treats an empty file as damaged too, so the truncation needs no force.

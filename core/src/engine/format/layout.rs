@@ -43,6 +43,8 @@ pub const HISTORY: &str = "topics/.history";
 pub const HISTORY_SPARE: &str = "topics/.history.spare";
 /// What the primary of a pair goes by. It can have the hashes of passwords, so no backup has it.
 pub const SETTINGS: &str = "topics/.settings";
+/// Where the streams ended that were deleted lately.
+pub(crate) const STREAMS: &str = "topics/.streams";
 /// The files that a staged heal renames. It is a leftover unless [`FORMAT`] names that heal.
 pub(crate) const STAGED_LIST: &str = "topics/.staged.tmp";
 /// The commit log has the files of a topic of this name, which no topic can have.

@@ -15,6 +15,7 @@ pub mod search;
 pub(crate) mod compression;
 pub(crate) mod consumer_group;
 pub mod copies_file;
+pub(crate) mod deleted_streams;
 pub(crate) mod features;
 pub mod fingerprint;
 pub mod frame;

@@ -89,6 +89,8 @@ pub struct TopicToml {
     /// For a work queue: it never delivers messages below this offset. It stands here, and not in the journal, because
     /// this file is complete before the queue has its name. Otherwise a power loss could leave a queue that delivers
     /// everything, and the client would find that it is there.
+    ///
+    /// For a topic: its first offset, which is above 0 if it continues a deleted stream.
     pub begins: u64,
     /// The escaped name of the topic or work queue, if its [folder](names::folder) is shortened. It is only shown:
     /// without it, the name still finds its folder.

@@ -10,7 +10,10 @@
 //!   So a topic is finished only when the parent directory was forced, and then both slots of the watermark file were
 //!   written a second time and forced. No client was told of an unfinished topic, so the next start removes it.
 
+use super::commit::GroupCommitState;
 use super::files::{empty_dir, make, remove_tree};
+use super::marks::Marks;
+use super::retention::Retention;
 use super::watermark_file::WatermarkFile;
 use super::{Log, LogHandle, LogParts};
 use crate::engine::config::Config;
@@ -37,7 +40,9 @@ pub(crate) async fn create_with(
     toml: String,
     has_queues: bool,
 ) -> Result<LogHandle, StorageError> {
-    let dir = parts.dir.clone();
+    let (dir, first) = (parts.dir.clone(), parts.first_offset);
+    let slot =
+        Slot { log_id: parts.id, sequence: watermark::SEQUENCE_UNFINISHED, start: first, durable: first, clean: false };
     let tmp = layout::tmp(&dir);
     let has_leftover = !io.list(&tmp).await.is_err_and(|error| error.kind == IoErrorKind::NotFound);
     if has_leftover {
@@ -49,7 +54,7 @@ pub(crate) async fn create_with(
         forget_name(&io, &tmp).await?;
         remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;
     }
-    if let Err(error) = fill(&io, &tmp, parts.id, toml, has_queues).await {
+    if let Err(error) = fill(&io, &tmp, slot, toml, has_queues).await {
         if let StorageError::Full(_) = error {
             remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;
         }
@@ -57,10 +62,16 @@ pub(crate) async fn create_with(
     }
     io.rename(&tmp, &dir).await.map_err(StorageError::Halt)?;
     io.force_dir(layout::parent(&dir)).await.map_err(StorageError::Halt)?;
-    match open_first(&io, &dir, parts.id).await {
+    match open_first(&io, &dir, slot).await {
         Ok((watermark, segment)) => {
             let mut log = Log::new(parts, WatermarkFile::new(watermark, watermark::SEQUENCE_UNFINISHED + 2, None));
-            log.push_segment(segment, 0);
+            if first > 0 {
+                // It is as a log whose messages were all purged.
+                log.marks = Marks::recovered(first, first);
+                log.retention = Retention::recovered(first, first);
+                log.commit = GroupCommitState::recovered(first, 0);
+            }
+            log.push_segment(segment, first);
             Ok(LogHandle::new(log))
         }
         Err(error) => {
@@ -118,9 +129,9 @@ pub(crate) async fn forget_name(io: &Io, tmp: &str) -> Result<(), StorageError> 
 }
 
 /// Opens the files of a log that has its name, and marks the log as finished.
-async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId), StorageError> {
+async fn open_first(io: &Io, dir: &str, first_slot: Slot) -> Result<(FileId, FileId), StorageError> {
     let (watermark, _) = io.open(layout::watermark(dir)).await.map_err(StorageError::full_or_halt)?;
-    let segment = match io.open(layout::segment(dir, 0)).await {
+    let segment = match io.open(layout::segment(dir, first_slot.start)).await {
         Ok((segment, _)) => segment,
         Err(error) => {
             io.close(watermark);
@@ -130,7 +141,7 @@ async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId
     // Write both slots. A later power loss can bring back an old version of a slot that is being written. If the other
     // slot still had its first version, the topic would count as unfinished, although clients know of it.
     for (position, sequence) in [(watermark::RUNNING_POSITION, 1), (watermark::ANCHORED_POSITION, 2)] {
-        let slot = Slot { sequence: watermark::SEQUENCE_UNFINISHED + sequence, ..first_slot(log_id) };
+        let slot = Slot { sequence: watermark::SEQUENCE_UNFINISHED + sequence, ..first_slot };
         let bytes = Bytes::copy_from_slice(&watermark::encode(&slot));
         // A copy-on-write file system needs space even for this.
         if let Err(error) = io.write(watermark, position, bytes).await {
@@ -143,7 +154,7 @@ async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId
     Ok((watermark, segment))
 }
 
-async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String, has_queues: bool) -> Result<(), StorageError> {
+async fn fill(io: &Io, dir: &str, first_slot: Slot, toml: String, has_queues: bool) -> Result<(), StorageError> {
     let mut dirs = layout::inner_dirs_with(dir, has_queues);
     io.call(Effect::MakeDir { path: dir.into() }).await.map_err(StorageError::full_or_halt)?;
     for path in &dirs {
@@ -151,17 +162,13 @@ async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String, has_queues: bool)
     }
     make(io, layout::log_toml(dir), Bytes::from(toml)).await?;
     // Both slots are valid from the beginning. So if no slot can be read later, it is damage and not a crash.
-    make(io, layout::watermark(dir), Bytes::from(watermark::new_file(&first_slot(log_id)))).await?;
-    let segment = io.create(layout::segment(dir, 0)).await.map_err(StorageError::full_or_halt)?;
+    make(io, layout::watermark(dir), Bytes::from(watermark::new_file(&first_slot))).await?;
+    let segment = io.create(layout::segment(dir, first_slot.start)).await.map_err(StorageError::full_or_halt)?;
     // A power loss before the rename leaves only a leftover, whichever forces have ended. So they need no order.
     dirs.push(dir.into());
     let forced = io.force_all(&[segment], &dirs).await;
     io.close(segment);
     forced.map_err(StorageError::Halt)
-}
-
-fn first_slot(log_id: LogId) -> Slot {
-    Slot { log_id, sequence: watermark::SEQUENCE_UNFINISHED, start: 0, durable: 0, clean: false }
 }
 
 /// The id of a new log. It is unique if the entropy or the time is different.

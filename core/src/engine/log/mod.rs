@@ -195,6 +195,8 @@ struct Log {
 
 /// What a new log needs, apart from what its files contain.
 pub(crate) struct LogParts {
+    /// Where the log begins when it is created.
+    pub(crate) first_offset: u64,
     pub(crate) io: Io,
     pub(crate) config: Rc<Config>,
     pub(crate) storage: Rc<LogStorage>,
@@ -216,6 +218,7 @@ impl LogParts {
         let own = toml.settings_in_force();
         let policy = defaults::policy(name, &own, config);
         LogParts {
+            first_offset: toml.begins,
             io,
             config: config.clone(),
             storage: storage.clone(),
@@ -236,6 +239,7 @@ impl LogParts {
         id: LogId,
     ) -> LogParts {
         LogParts {
+            first_offset: 0,
             io,
             config: config.clone(),
             storage: storage.clone(),
@@ -250,7 +254,7 @@ impl LogParts {
 impl Log {
     /// Creates a log without segments, with all marks at 0.
     fn new(parts: LogParts, watermark: WatermarkFile) -> Log {
-        let LogParts { io, config, storage, name, dir, id, rules } = parts;
+        let LogParts { io, config, storage, name, dir, id, rules, first_offset: _ } = parts;
         Log {
             identity: Rc::new(LogIdentity { key: Cell::new(LogKey::NONE), name, dir, id }),
             storage,

@@ -556,6 +556,7 @@ impl Partition {
             created_ms: self.toml().created_ms,
             queues: queues.map(|queue| queue.contents(cx, &self.topic)).collect(),
             extent: LogOffsets {
+                first: self.toml().begins,
                 start: self.log().start().0,
                 end: self.log().durable().0,
                 decided_end: self.log().decided_end().0,

@@ -520,6 +520,8 @@ pub struct DirectoryInspection {
     pub(crate) abandoned: Vec<LogInspection>,
     /// What the commit log has for logs that were not found.
     pub(crate) redo: Redo,
+    /// It has the file [`layout::STREAMS`].
+    pub(crate) has_deleted_streams: bool,
     /// A history that records deletions of which only leftovers tell so far.
     pub(crate) unsaved_history: Option<String>,
 }
@@ -576,6 +578,8 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryInspect
             findings.leftovers.push(path);
         } else if entry.is_dir && layout::is_log_name(&entry.name) {
             names.push(entry.name);
+        } else if path == layout::STREAMS {
+            findings.has_deleted_streams = true;
         } else if ![layout::HISTORY, layout::HISTORY_SPARE, layout::SETTINGS].contains(&path.as_str()) {
             findings.unknown.push(path);
         }

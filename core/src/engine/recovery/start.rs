@@ -6,12 +6,14 @@
 use super::staged_heal;
 use crate::engine::config::Config;
 use crate::engine::effect::{FieldValue, Halt, HaltKind, Report};
+use crate::engine::format::deleted_streams::DeletedStreams;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::log_number;
 use crate::engine::format::journal::letters_producer;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::{self, TopicToml};
 use crate::engine::format::{layout, names};
+use crate::engine::io::reading::read_whole;
 use crate::engine::io::{EffectOwner, Io, IoResult, StorageError};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::{LogHandle, LogParts, LogStorage, abort_room, files, history};
@@ -211,6 +213,19 @@ fn quarantine(io: &Io, findings: &mut DirectoryInspection) -> Vec<QuarantinedTop
     damaged.into_iter().map(take_out).collect()
 }
 
+/// No stored message depends on this file, so its damage does not refuse the start.
+async fn read_deleted_streams(io: &Io) -> DeletedStreams {
+    let file = read_whole(io, layout::STREAMS).await.unwrap_or_default();
+    file.and_then(|file| DeletedStreams::parse(&file)).unwrap_or_else(|| {
+        let warning = format!(
+            "{} can't be read, so streams that DEL has deleted begin anew at 0-1; let their readers begin at 0",
+            layout::STREAMS
+        );
+        io.report(Report { name: "WARN", fields: [("message", FieldValue::Text(warning))].into() });
+        DeletedStreams::default()
+    })
+}
+
 /// What `plimsoll.toml` has to say.
 struct RequiredFormat {
     text: String,
@@ -229,6 +244,9 @@ async fn restore_all(
     findings: DirectoryInspection,
     format: RequiredFormat,
 ) -> Result<Vec<StartedLog>, StorageError> {
+    if findings.has_deleted_streams {
+        storage.deleted_streams.replace(read_deleted_streams(io).await);
+    }
     let outcome_bytes = room_for_outcomes(config, &findings);
     let all = findings.topics.into_iter().flat_map(|mut topic| {
         let queues = core::mem::take(&mut topic.queues);

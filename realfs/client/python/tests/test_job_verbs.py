@@ -55,9 +55,10 @@ class Threads(WorkerCase):
 
     def test_a_job_is_found_by_its_key_or_an_old_id(self):
         self.client.create("old", dedup_texts=1)
-        self.client.create_queue("q", topic="old")
         for id in ["first", "second", "third", (7, 1)]:
             self.client.publish("x", topic="old", key="anna", id=id)
+        # An earlier queue would keep the ids of its jobs.
+        self.client.create_queue("q", topic="old")
 
         def offsets(**name):
             return [step.position.offset for step in self.client.job(topic="old", **name)]

@@ -89,6 +89,8 @@ pub(crate) struct LogContents {
 /// The offsets of a log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct LogOffsets {
+    /// Where the log began. It is above 0 if the log continues a deleted stream.
+    pub(crate) first: u64,
     pub(crate) start: u64,
     /// The durable watermark.
     pub(crate) end: u64,

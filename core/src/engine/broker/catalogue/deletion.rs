@@ -23,6 +23,10 @@ pub(super) struct Deletion {
     origins: Vec<PartitionId>,
     /// Those that have asked for it.
     operations: Vec<OperationId>,
+    /// Redis's `DEL` has asked for it.
+    is_by_redis: bool,
+    /// The changes of the file of deleted streams that it waits for. `None`: its logs are still in use.
+    stream_changes: Option<u64>,
 }
 
 impl Deletion {
@@ -68,6 +72,7 @@ impl Catalogue {
         }
         if let Some(deletion) = self.deleting.get_mut(key) {
             deletion.operations.push(op.id);
+            deletion.is_by_redis |= op.is_for_streams;
             return Ok(Outcome::Pending);
         }
         partitions.check_undamaged(name)?;
@@ -75,6 +80,7 @@ impl Catalogue {
         partitions.topic(name)?;
         let ids = self.unname(cx, partitions, name, key);
         self.begin_deletion(cx, partitions, key, ids, Some(op.id));
+        self.deleting.get_mut(key).expect("it has just begun").is_by_redis = op.is_for_streams;
         Ok(Outcome::Pending)
     }
 
@@ -132,7 +138,9 @@ impl Catalogue {
         }
         partitions.note_deleting(&log_numbers);
         let operations = Vec::from_iter(operation);
-        self.deleting.insert(key.into(), Deletion { partitions: ids, log_numbers, origins, operations });
+        let deletion =
+            Deletion { partitions: ids, log_numbers, origins, operations, is_by_redis: false, stream_changes: None };
+        self.deleting.insert(key.into(), deletion);
     }
 
     /// A work queue of this partition has lost its name.
@@ -155,9 +163,20 @@ impl Catalogue {
         for origin in self.deleting.values().flat_map(|deletion| &deletion.origins) {
             is_forcing |= partitions.get_mut(*origin).is_some_and(|origin| origin.force_dead_jobs(cx));
         }
-        let Some((key, deletion)) = self.deleting.iter_mut().find(|(_, it)| it.is_ready(partitions)) else {
+        let file = &mut self.streams_file;
+        let may_go_on = |it: &Deletion| it.stream_changes.is_none_or(|changes| file.has_attempted(changes));
+        let Some((key, deletion)) = self.deleting.iter_mut().find(|(_, it)| may_go_on(it) && it.is_ready(partitions))
+        else {
             return is_forcing;
         };
+        if deletion.stream_changes.is_none() {
+            let first = partitions.get(deletion.partitions[0]).expect("it is ready").log();
+            let changes = *deletion.stream_changes.insert(file.note_deletion(cx, first, deletion.is_by_redis));
+            if !file.has_attempted(changes) {
+                self.save_streams(cx, partitions.storage());
+                return true;
+            }
+        }
         let mut closed = ClosedLogs::default();
         for id in deletion.partitions.drain(..) {
             partitions.remove(id).expect("just found").close(cx, &mut closed);
@@ -179,5 +198,6 @@ impl Catalogue {
             self.reserved.retain(|_, topic| topic != key);
             cx.notify(Notice::Wake(WakeCondition::Topic(removed.name.topic)));
         }
+        self.save_streams(cx, partitions.storage());
     }
 }

@@ -58,7 +58,7 @@ impl Catalogue {
                     && let Ok(config) = config_of_new(cx, name, *count, change)
                 {
                     check_settings(cx, name, &config.settings)?;
-                    self.begin_topic(cx, partitions, name, config, op.caller.address())?;
+                    self.begin_topic(cx, partitions, name, config, op)?;
                 }
                 Ok(Outcome::Done(Reply::Done))
             }

@@ -7,6 +7,7 @@ mod deletion;
 mod growth;
 mod kafka;
 mod settings;
+mod streams;
 
 use super::capacity;
 use crate::engine::api::Reply;
@@ -41,6 +42,7 @@ use alloc::vec::Vec;
 use dead_letters::DeadLetterChange;
 use deletion::Deletion;
 use growth::{GrowingAlter, Growth, NewPartition};
+use streams::StreamsFile;
 
 /// The memory of a log counts only when it is complete. So many are created at the same time only if this much is free
 /// for each (P13).
@@ -70,6 +72,7 @@ pub(super) struct Catalogue {
     deleting: OrderedMap<String, Deletion>,
     /// The partitions in which a work queue is being deleted.
     deleting_queues: OrderedSet<PartitionId>,
+    streams_file: StreamsFile,
     tasks: Tasks<CatalogueResult>,
     /// When the age of messages and segments is checked next.
     age_timer: Option<Instant>,
@@ -89,6 +92,11 @@ enum CatalogueResult {
         result: Result<(), StorageError>,
     },
     Removal(RemovalResult),
+    /// The file of deleted streams, with so many changes.
+    Streams {
+        changes: u64,
+        result: Result<(), StorageError>,
+    },
 }
 
 impl Catalogue {
@@ -104,6 +112,7 @@ impl Catalogue {
             settings_awaiting_space: OrderedSet::new(),
             deleting: OrderedMap::new(),
             deleting_queues: OrderedSet::new(),
+            streams_file: StreamsFile::default(),
             tasks: Tasks::new(TaskOwner::Catalogue),
             age_timer: None,
         }
@@ -115,7 +124,7 @@ impl Catalogue {
     }
 
     pub(super) fn is_deleting(&self) -> bool {
-        !self.deleting.is_empty()
+        !self.deleting.is_empty() || self.streams_file.is_saving()
     }
 
     pub(super) fn is_deleting_topic(&self, name: &str) -> bool {
@@ -140,6 +149,10 @@ impl Catalogue {
             Some(CatalogueResult::Creation { name, result: Ok(created), .. }) => {
                 let (log, toml) = *created;
                 self.creating.remove(&name);
+                if cx.has_copies {
+                    // Readers need not wait for the copies to confirm offsets that never had a message.
+                    log.set_replicated(log.start());
+                }
                 partitions.add(Partition::new(cx, log, toml, Vec::new()));
                 self.dead_letter_step_ended(cx, &name, Ok(()));
                 cx.notify(Notice::TopicCreated(name.clone()));
@@ -163,6 +176,9 @@ impl Catalogue {
                 self.partition_created(cx, partitions, &topic, *partition, result)
             }
             Some(CatalogueResult::Removal(removed)) => self.removed(cx, partitions, removed),
+            Some(CatalogueResult::Streams { changes, result }) => {
+                self.streams_saved(cx, partitions.storage(), changes, result)
+            }
         }
     }
 
@@ -198,7 +214,7 @@ impl Catalogue {
                 let reply = Reply::Created { topic: name.into() };
                 self.change_dead_letters(cx, partitions, op, name, (change, Some(config.kafka)), reply)
             }
-            None => self.begin_topic(cx, partitions, name, config, op.caller.address()),
+            None => self.begin_topic(cx, partitions, name, config, op),
             Some(partition) if are_its(partition) || config == TopicConfig::default() => {
                 Ok(Outcome::Done(Reply::Created { topic: name.into() }))
             }
@@ -216,12 +232,12 @@ impl Catalogue {
         partitions: &Partitions,
         name: &str,
         config: impl Into<TopicConfig>,
-        maker: &str,
+        op: &Operation,
     ) -> HandlerResult {
-        let TopicConfig { settings, kafka } = config.into();
+        let (TopicConfig { settings, kafka }, maker) = (config.into(), op.caller.address());
         let settings = settings_of_new(cx, partitions, name, settings)?;
         if settings.partitions() == 1 {
-            return self.begin_creation(cx, partitions, name, TopicConfig { settings, kafka }, maker);
+            return self.begin_log(cx, partitions, name, TopicConfig { settings, kafka }, maker, op.is_for_streams);
         }
         let folder = &*names::folder(name);
         if partitions.quarantined().contains_key(folder) {
@@ -293,6 +309,18 @@ impl Catalogue {
         config: impl Into<TopicConfig>,
         maker: &str,
     ) -> HandlerResult {
+        self.begin_log(cx, partitions, name, config.into(), maker, false)
+    }
+
+    fn begin_log(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        name: &str,
+        TopicConfig { settings, kafka }: TopicConfig,
+        maker: &str,
+        is_for_redis: bool,
+    ) -> HandlerResult {
         let (full_name, name) = (name, &*names::folder(name));
         if partitions.quarantined().contains_key(name) {
             return Err(partitions.missing(name));
@@ -308,8 +336,9 @@ impl Catalogue {
         } else if !self.make_room(cx, partitions, 1, maker)? {
             return Ok(Outcome::wait([WakeCondition::Capacity]));
         }
-        let TopicConfig { settings, kafka } = config.into();
-        let toml = TopicToml { settings, kafka_configs: kafka, ..new_toml(cx, partitions, full_name) };
+        let begins =
+            partitions.storage().deleted_streams.borrow().first_offset(name, is_for_redis, cx.io.now().wall_ms);
+        let toml = TopicToml { settings, kafka_configs: kafka, begins, ..new_toml(cx, partitions, full_name) };
         self.create_log(cx, partitions, name, toml, maker);
         Ok(Outcome::wait([WakeCondition::Topic(name.into())]))
     }

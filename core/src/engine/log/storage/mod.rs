@@ -17,9 +17,10 @@ use super::sidecar::IndexCache;
 use super::unpacked::UnpackedCache;
 use crate::engine::budget::memory::{Memory, MemoryCategory};
 use crate::engine::config::Config;
+use crate::engine::format::deleted_streams::DeletedStreams;
 use crate::engine::io::Io;
 use alloc::rc::Rc;
-use core::cell::OnceCell;
+use core::cell::{OnceCell, RefCell};
 
 /// See the module.
 pub(crate) struct LogStorage {
@@ -30,6 +31,8 @@ pub(crate) struct LogStorage {
     pub(crate) starts_as_store: core::cell::Cell<bool>,
     pub(crate) disk: DiskState,
     pub(crate) sharing: Sharing,
+    /// The start reads them, and the catalogue keeps their file.
+    pub(crate) deleted_streams: RefCell<DeletedStreams>,
     pub(super) indexes: IndexCache,
     pub(super) unpacked: UnpackedCache,
     recorder: OnceCell<Rc<HistoryRecorder>>,
@@ -42,6 +45,7 @@ impl LogStorage {
             starts_as_store: false.into(),
             disk: DiskState::default(),
             sharing: Sharing::default(),
+            deleted_streams: RefCell::default(),
             indexes: IndexCache::new(
                 config.index_stride_bytes,
                 config.index_bytes,

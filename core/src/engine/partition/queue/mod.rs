@@ -282,6 +282,8 @@ impl Queue {
         }
         if progress.moved == Some(Level::Durable) {
             cx.notify(Notice::Durable(self.key()));
+            // A publish can wait for the cancellation that frees its id.
+            topic.wake(cx, &WakeCondition::Room(self.key()));
             if self.journal.forced(cx) {
                 cx.recount_soon(topic.id());
                 topic.log.check_retention(cx);

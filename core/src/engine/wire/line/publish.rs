@@ -8,6 +8,7 @@ use crate::engine::api::{Attributes, Body, Content, Level, Publish, Request, Top
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Batch;
 use crate::engine::format::percent;
+use crate::engine::format::producers::id_of_text;
 use crate::engine::wire::Limits;
 use alloc::format;
 use alloc::vec::Vec;
@@ -144,7 +145,10 @@ impl PendingPublish {
     /// Completes the publish with its body.
     pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Request, RequestError> {
         let PendingPublish { verb, topic, level, id, priority, messages } = self;
-        let content = match messages {
+        let (ExpectedBody::One(ParsedAttributes { id_text, .. }) | ExpectedBody::Batch { id_text, .. }) = &messages;
+        // `idText=` beside a numeric id is only shown.
+        let has_text_id = id_text.as_deref().is_some_and(|text| id == Some(id_of_text(text)));
+        let mut content = match messages {
             ExpectedBody::One(ParsedAttributes { attributes, nulls, id_text, .. }) => {
                 Content::with_id_text(attributes, &nulls, body, id, id_text.as_deref())
             }
@@ -152,6 +156,9 @@ impl PendingPublish {
                 Content::Batch(batch(verb, &body, count, has_attributes, id, id_text.as_deref(), limits)?)
             }
         };
+        if has_text_id {
+            content.add_fingerprint();
+        }
         Ok(Request::publish(Publish { topic, level, id, content }, priority))
     }
 }

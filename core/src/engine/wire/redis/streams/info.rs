@@ -85,22 +85,23 @@ trait Fields: Write {
 
     /// Seven fields.
     fn of_stream(&mut self, status: &TopicStatus, contents: &LogContents) {
-        let LogOffsets { start, decided_end: end, ref hidden, .. } = contents.extent;
+        let LogOffsets { first, start, decided_end: end, ref hidden, .. } = contents.extent;
         let start = hidden.skip(start);
         self.number("length", contents.messages);
         // Clients expect these. The nearest thing is the number of files.
         self.number("radix-tree-keys", status.segments);
         self.number("radix-tree-nodes", status.segments);
-        self.id_or_zero("last-generated-id", hidden.skip_back(end).checked_sub(1));
+        self.id_or_zero("last-generated-id", hidden.skip_back(end).checked_sub(1).filter(|last| *last >= first));
         self.id_or_zero("max-deleted-entry-id", None);
-        self.number("entries-added", end);
+        self.number("entries-added", end.saturating_sub(first));
         self.id_or_zero("recorded-first-entry-id", (start < end).then_some(start));
     }
 
     /// Three fields.
     fn of_progress(&mut self, queue: &QueueStatus, contents: &LogContents) {
-        self.id_or_zero("last-delivered-id", contents.extent.hidden.skip_back(queue.next).checked_sub(1));
-        self.number("entries-read", queue.next);
+        let LogOffsets { first, ref hidden, .. } = contents.extent;
+        self.id_or_zero("last-delivered-id", hidden.skip_back(queue.next).checked_sub(1).filter(|last| *last >= first));
+        self.number("entries-read", queue.next.saturating_sub(first));
         let found = contents.queues.iter().find(|other| other.name == queue.group);
         self.number("lag", found.map_or(0, |queue| queue.undelivered));
     }
