@@ -314,7 +314,9 @@ fn real() -> Config {
 fn on_disk(h: &Harness) -> u64 {
     let files = h.disk.files();
     let mut blocks = 0;
-    for (path, bytes) in files.iter().filter(|(path, _)| path.starts_with("topics/")) {
+    // The files that record the topics stay empty, and so take no block.
+    let is_counted = |path: &str| path.starts_with("topics/") && !path.starts_with("topics/.known.tmp/");
+    for (path, bytes) in files.iter().filter(|(path, _)| is_counted(path)) {
         blocks += (bytes.len() as u64).max(1).div_ceil(4096);
         // A topic has four directories, a work queue two.
         blocks += if path.ends_with("/topic.toml") { 4 } else { 0 } + if path.ends_with("/queue.toml") { 2 } else { 0 };

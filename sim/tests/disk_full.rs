@@ -200,7 +200,7 @@ fn a_topic_can_be_created_after_it_failed_for_lack_of_space_or_descriptors() {
         let c = h.connect();
         h.fail_next(|effect, path| matches!(effect, Effect::Create { .. }) && path.ends_with("watermark"), kind);
         assert!(h.ask(c, b"CREATE @t\n").starts_with("ERR DISK_FULL "));
-        assert!(h.disk.files().keys().all(|path| !path.contains(".tmp")));
+        assert!(h.disk.files().keys().all(|path| !is_leftover(path)));
         assert_eq!(h.ask(c, b"CREATE @t\nPUB @t DURABLE x\n"), "CREATED t\nOK 0 DURABLE\n");
     }
 }

@@ -33,8 +33,8 @@ fn restarted(meddle: impl FnOnce(&mut Harness)) -> Harness {
 fn leftovers_of_interrupted_steps_are_removed() {
     let mut h = restarted(|_| {});
     assert_eq!(h.halted, None);
-    assert!(h.disk.files().keys().all(|path| !path.contains(".tmp") && path != "ballast"));
-    assert!(h.disk.dirs().iter().all(|path| !path.contains(".tmp") && !path.contains("half")));
+    assert!(h.disk.files().keys().all(|path| !is_leftover(path) && path != "ballast"));
+    assert!(h.disk.dirs().iter().all(|path| !is_leftover(path) && !path.contains("half")));
     let c = h.connect();
     assert_eq!(h.ask(c, b"READ @t 0 1\n"), "MSG 0 x\nEND 1\n");
     assert_eq!(h.ask(c, b"FETCH g 1 0\n"), "END 0\n");

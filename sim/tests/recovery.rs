@@ -760,8 +760,8 @@ fn leftovers_are_removed_after_the_watermark_is_written_and_unknown_files_stay()
     disk.put("topics/.trash/x", b"?");
     let mut h = restarted(&plain(), &disk);
     assert_eq!(h.halted, None);
-    assert!(h.disk.files().keys().all(|path| !path.contains(".tmp")), "{:?}", h.disk.files().keys());
-    assert!(h.disk.dirs().iter().all(|path| !path.contains(".tmp")));
+    assert!(h.disk.files().keys().all(|path| !is_leftover(path)), "{:?}", h.disk.files().keys());
+    assert!(h.disk.dirs().iter().all(|path| !is_leftover(path)));
     for path in unknown {
         assert_eq!(h.disk.file(path), Some(&b"?"[..]));
         assert!(reports(&h, "UNKNOWN_FILE").contains(&format!("UNKNOWN_FILE path={path}")), "{path}");
@@ -1188,7 +1188,7 @@ fn stop_before_nth(h: &mut Harness, nth: usize) {
 fn assert_sound(h: &mut Harness, name: &str, content: &str, at: &str) {
     assert_eq!(h.halted, None, "{name}: {at}");
     assert_eq!(read_all(h), content, "{name}: {at}");
-    assert!(h.disk.files().keys().all(|path| !path.contains(".tmp")), "{name}: {at}");
+    assert!(h.disk.files().keys().all(|path| !is_leftover(path)), "{name}: {at}");
     let c = h.connect();
     let next = content.lines().count();
     assert_eq!(h.ask(c, b"PUB DURABLE more\n"), format!("OK {next} DURABLE\n"), "{name}: {at}");

@@ -57,7 +57,7 @@ fn legacy() -> NaiveDisk {
         let text = legacy_toml(&path, k.h.disk.file(&path).unwrap());
         k.h.disk.put(&path, text.as_bytes());
     }
-    k.h.disk
+    without(&k.h.disk, "topics/.known.tmp")
 }
 
 #[track_caller]
@@ -293,6 +293,8 @@ fn p7_a_folder_in_the_place_of_a_partition_is_not_taken_for_it() {
         }
     }
     let moved = without(&with_folder(&k.h.disk, DIRS[1], &k.h.disk, "topics/plain"), "topics/plain");
+    // It comes from another directory, so this one does not miss it.
+    let moved = without(&moved, "topics/.known.tmp/plain");
     after_repair(&moved, None).expect("READ @t#1 0 9", "END 0");
 }
 
@@ -573,4 +575,41 @@ fn p3_a_paused_queue_on_dead_letters_is_paused_in_the_logs_that_come_later() {
     }
     k.expect("ENABLE partitions\nRESUME @t.dead letters", "… RESUMED letters");
     k.expect("RESERVE @t#1.dead letters 9 0 9000", "MSG 0 m1 | END 1");
+}
+
+#[test]
+fn p7_a_topic_that_has_vanished_is_damage_until_a_repair_gives_it_up() {
+    let refusal = |mut disk: NaiveDisk| run_tool(Inspector::new(), &mut disk).unwrap().refusal();
+    let mut k = three();
+    k.expect("CREATE @u\nCREATE @gone\nDELETE @gone", "CREATED u | CREATED gone | DELETED gone");
+    // An earlier version leaves no record, and the first start makes it.
+    let upgraded = Kafka::on(without(&k.h.disk, "topics/.known.tmp"), plain());
+    for disk in [&k.h.disk, &upgraded.h.disk] {
+        assert_eq!(refusal(disk.clone()), None);
+        for dirs in [&["topics/default"][..], &["topics/u"], &DIRS] {
+            let mut rest = disk.clone();
+            for dir in dirs {
+                rest = without(&rest, dir);
+            }
+            assert_eq!(refusal(rest.clone()), Some(HaltKind::Corrupt), "{dirs:?}");
+            // To serve the others forgets nothing.
+            let mut others = Kafka::on(rest, Config { serve_healthy: true, ..plain() });
+            others.expect(&format!("PUB @{} DURABLE x", &dirs[0]["topics/".len()..]), "ERR CORRUPT …");
+            assert_eq!(refusal(others.h.disk.clone()), Some(HaltKind::Corrupt), "{dirs:?}");
+            let (rest, repair) = repaired(&others.h.disk, Options { in_place: true, ..Options::default() });
+            assert_eq!(Vec::from_iter(repair.hurts.iter().map(|hurt| &hurt.file)), [dirs[0]]);
+            Kafka::on(rest, plain()).expect("PUB DURABLE x", "OK 0 DURABLE");
+        }
+    }
+}
+
+#[test]
+fn p8_no_crash_in_a_creation_or_deletion_makes_a_topic_look_vanished() {
+    for (before, line) in [(&[][..], "CREATE @t"), (&["CREATE @t"], "DELETE @t")] {
+        crash_at_every_effect(before, line, |machine, _| {
+            let has_topic = !ask(machine, "SETTINGS @t").starts_with("ERR NO_TOPIC ");
+            let disk = machine.content_of(plimsoll_core::effect::CopyId(0));
+            assert_eq!(disk.read_file("topics/.known.tmp/t").is_some(), has_topic, "{line}");
+        });
+    }
 }

@@ -233,3 +233,36 @@ fn it_is_the_same_broker_after_a_start_from_a_copy_a_restore_and_a_repair() {
     done(&["repair", shown(&restored), "--in-place"]);
     replaces_the_last(&restored, &[], "000004");
 }
+
+#[test]
+fn p7_a_vanished_topic_passes_neither_a_start_nor_verify_nor_a_backup() {
+    let scratch = tempfile::tempdir().expect("a temporary directory");
+    let [data, backups] = ["data", "backups"].map(|name| scratch.path().join(name));
+    let broker = Broker::start(&data, &[]);
+    done(&["topic", "create", "orders", "--address", broker.address()]);
+    done(&["backup", "--address", broker.address(), shown(&backups)]);
+    assert!(broker.stop().success());
+    let first = backups.join("000001");
+    fs::remove_dir_all(data.join("topics/orders")).expect("a topic");
+    let [dir, to] = [shown(&data), shown(&backups)];
+    for args in [
+        &["serve", "--data", dir, "--listen", "127.0.0.1:0", "--http", "off"][..],
+        &["verify", dir],
+        &["repair", dir],
+        &["backup", "--keep", "1", "--no-verify", "--data", dir, to],
+    ] {
+        let (code, text) = plimsoll(args);
+        assert!(code == 3 && text.contains("orders"), "{args:?}: {code} {text}");
+    }
+    // The folder of a backup is a way out, and the backup then misses it.
+    fs::rename(first.join("topics/orders"), data.join("topics/orders")).expect("a topic");
+    done(&["verify", dir]);
+    assert_eq!(plimsoll(&["verify", shown(&first)]).0, 3);
+    for topic in ["default", "orders"] {
+        fs::remove_dir_all(data.join("topics").join(topic)).expect("a topic");
+    }
+    assert!(done(&["repair", dir, "--in-place", "--topic", "orders"]).contains("missing topic or partition are lost"));
+    assert_eq!(plimsoll(&["verify", dir]).0, 3);
+    done(&["repair", dir, "--in-place"]);
+    assert!(Broker::start(&data, &[]).read_all(None).is_empty());
+}

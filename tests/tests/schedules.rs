@@ -67,6 +67,7 @@ fn a_start_names_and_removes_a_schedule_whose_topic_is_gone() {
     assert!(says(broker.address(), "schedule list").contains("nightly"));
     assert!(broker.stop().success());
     fs::remove_dir_all(data.path().join("topics/reports")).unwrap();
+    assert!(plimsoll_tests::broker::run(["repair", data.path().to_str().unwrap(), "--in-place"]).status.success());
     let broker = Broker::start(data.path(), &[]);
     broker.wait_for_line("SCHEDULE_REMOVED topic=reports schedule=nightly ");
     assert!(!says(broker.address(), "schedule list").contains("nightly"));

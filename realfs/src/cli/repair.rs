@@ -273,7 +273,7 @@ fn print_losses(out: &mut impl Write, healed: &Healed, repair: &Repair, is_done:
         writeln!(out, "A topic without its watermark may also lack its newest messages. Their number is unknown.")?;
     }
     if lacks_partition {
-        writeln!(out, "The messages of a missing partition are lost. Their number is unknown.")?;
+        writeln!(out, "The messages of a missing topic or partition are lost. Their number is unknown.")?;
     }
     if lost_kafka_records(repair) > 0 {
         let records = count(lost_kafka_records(repair), "record");

@@ -243,3 +243,8 @@ pub(crate) fn in_place() -> repair::Options {
     let group_offset = Some(repair::GroupOffset::Start);
     repair::Options { in_place: true, group_offset, advice: "again".into(), entropy: [7; 16], ..Default::default() }
 }
+
+/// Whether a path has a temporary name. The record of the topics only has one so that earlier versions remove it.
+pub(crate) fn is_leftover(path: &str) -> bool {
+    path.strip_prefix("topics/.known.tmp").unwrap_or(path).contains(".tmp")
+}

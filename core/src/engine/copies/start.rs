@@ -43,6 +43,7 @@ pub(crate) async fn start(
     handover: &Handover,
 ) -> Result<(RecoveredDirectory, Option<Rc<HistoryRecorder>>), Halt> {
     let new_id = || new_log_id(&io, &config, layout::HISTORY);
+    storage.records_topics.set(copies.is_none());
     let (mut healing, in_copies_file) = (None, io.features());
     if let Some(copies) = &copies
         && may_heal(&io).await

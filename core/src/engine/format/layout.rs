@@ -47,6 +47,9 @@ pub const SETTINGS: &str = "topics/.settings";
 pub(crate) const STREAMS: &str = "topics/.streams";
 /// The files that a staged heal renames. It is a leftover unless [`FORMAT`] names that heal.
 pub(crate) const STAGED_LIST: &str = "topics/.staged.tmp";
+/// Without copies: the directory with an empty file for each topic. Earlier versions would not keep it up to date, and
+/// its suffix makes them remove it.
+pub const KNOWN: &str = "topics/.known.tmp";
 /// The commit log has the files of a topic of this name, which no topic can have.
 pub const COMMIT_LOG: &str = ".commit";
 /// The topic in which the offsets are stored that Kafka's groups commit.
@@ -172,6 +175,11 @@ pub(crate) fn is_deletion_note(name: &str, topic_id: &[u8; 16]) -> bool {
 
 fn deletion_note_prefix(topic_id: &[u8; 16]) -> String {
     format!(".deleted-{:032x}-", u128::from_be_bytes(*topic_id))
+}
+
+/// The file that records the topic in this directory.
+pub(crate) fn known(dir: &str) -> String {
+    in_copy(KNOWN, dir)
 }
 
 /// The temporary name of something that is being healed. Nothing else uses it.

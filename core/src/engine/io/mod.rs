@@ -506,7 +506,8 @@ impl Io {
 
     /// The start has found these topics.
     pub(crate) fn found_topics(&self, topics: Vec<DirEntry>) -> Vec<DirEntry> {
-        self.shared.borrow_mut().progress.topics = topics.iter().filter(|entry| entry.is_dir).count() as u64;
+        let logs = topics.iter().filter(|entry| entry.is_dir && layout::is_log_name(&entry.name));
+        self.shared.borrow_mut().progress.topics = logs.count() as u64;
         topics
     }
 

@@ -15,11 +15,12 @@ use super::files::{empty_dir, make, remove_tree};
 use super::marks::Marks;
 use super::retention::Retention;
 use super::watermark_file::WatermarkFile;
-use super::{Log, LogHandle, LogParts};
+use super::{Log, LogHandle, LogParts, known};
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoErrorKind};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::{Io, StorageError};
 use alloc::string::String;
@@ -54,6 +55,9 @@ pub(crate) async fn create_with(
         forget_name(&io, &tmp).await?;
         remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;
     }
+    let is_recorded = parts.storage.records_topics.get()
+        && layout::is_of_topic(&dir)
+        && TopicToml::parse(toml.as_bytes()).is_ok_and(|toml| toml.index() == 0);
     if let Err(error) = fill(&io, &tmp, slot, toml, has_queues).await {
         if let StorageError::Full(_) = error {
             remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;
@@ -64,6 +68,9 @@ pub(crate) async fn create_with(
     io.force_dir(layout::parent(&dir)).await.map_err(StorageError::Halt)?;
     match open_first(&io, &dir, slot).await {
         Ok((watermark, segment)) => {
+            if is_recorded {
+                known::add(&io, &[dir]).await?;
+            }
             let mut log = Log::new(parts, WatermarkFile::new(watermark, watermark::SEQUENCE_UNFINISHED + 2, None));
             if first > 0 {
                 // It is as a log whose messages were all purged.

@@ -34,6 +34,7 @@ pub(crate) mod hidden;
 mod hints;
 pub(crate) mod history;
 pub(crate) mod index;
+pub(crate) mod known;
 mod marks;
 pub(crate) mod memory;
 pub(crate) mod pack;

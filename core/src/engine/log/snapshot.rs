@@ -12,6 +12,7 @@ use crate::engine::format::layout;
 use crate::engine::format::offset_file::encode_offset;
 use crate::engine::format::producers;
 use crate::engine::format::scan::{Scan, Step};
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::reading::read_whole;
@@ -132,6 +133,10 @@ pub(crate) async fn fill(io: &Io, snapshot: &LogSnapshot, given_up: &Cell<bool>)
     let dir = &snapshot.dir;
     if let Some(toml) = &snapshot.toml {
         put(io, &layout::log_toml(dir), toml.clone().into_bytes()).await?;
+        if TopicToml::parse(toml.as_bytes()).is_ok_and(|toml| toml.index() == 0) {
+            // So that `verify` and `restore` notice a topic that has vanished from the backup.
+            io.close(io.create(layout::in_snapshot(&layout::known(dir))).await?);
+        }
     }
     put(io, &layout::watermark(dir), watermark::new_file(&snapshot.slot)).await?;
     for (group, committed) in &snapshot.groups {

@@ -239,7 +239,7 @@ impl Snapshot {
 async fn link_all(io: &Io, log_snapshots: &[LogSnapshot], given_up: &Cell<bool>) -> Result<(), SnapshotError> {
     // The last one may be there if its removal has failed.
     files::remove_tree(io, layout::SNAPSHOT).await?;
-    for path in [layout::SNAPSHOT.into(), layout::in_snapshot(layout::TOPICS)] {
+    for path in [layout::SNAPSHOT.into(), layout::in_snapshot(layout::TOPICS), layout::in_snapshot(layout::KNOWN)] {
         io.call(Effect::MakeDir { path }).await?;
     }
     for log_snapshot in log_snapshots {

@@ -3,7 +3,7 @@
 //! 1. It loses its name in memory. From now on requests for it are refused.
 //! 2. What was accepted before is finished and answered.
 //! 3. When nothing works on it any more, it is removed from memory, and its directory is renamed to a name that no start
-//!    serves ([`create::unname`]).
+//!    serves ([`create::unname`]). Before that, a topic is taken out of the record of [`known`].
 //! 4. The files in that directory are removed. It and its watermark go when the history has recorded that.
 //!
 //! So a crash leaves either all of it, or a leftover that the next start removes. A new one of the same name is created
@@ -21,7 +21,7 @@ use crate::engine::format::history;
 use crate::engine::format::layout::LogName;
 use crate::engine::io::{Io, StorageError, side_by_side};
 use crate::engine::log::history::remove;
-use crate::engine::log::{LogHandle, LogStorage, create, files};
+use crate::engine::log::{LogHandle, LogStorage, create, files, known};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -67,8 +67,12 @@ impl ClosedLogs {
             removals.reverse();
         }
         let (recorder, deletion) = (storage.recorder().cloned(), storage.sharing.begin_deletion());
+        let is_recorded = storage.records_topics.get() && name.queue.is_none();
         async move |io: Io| {
             let removing = async {
+                if is_recorded {
+                    known::remove(&io, &dirs).await?;
+                }
                 let unname = |io: Io, dir: String| async move { create::unname(&io, &dir).await };
                 let first = unname(io.clone(), dirs[0].clone()).await?;
                 let mut nameless = side_by_side(&io, REMOVED_AT_ONCE, dirs[1..].to_vec(), unname).await?;

@@ -12,6 +12,7 @@ use crate::engine::recovery::inspect::{
 };
 use crate::engine::recovery::partitions;
 use crate::engine::recovery::tool::Tool;
+use crate::engine::recovery::vanished::KnownTopics;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
@@ -48,6 +49,7 @@ async fn look(io: Io, config: Config) -> Result<DirectoryInspection, String> {
     }
     let mut findings = inspect(&io, &config).await.map_err(|error| error.to_string())?;
     partitions::judge(&io, &mut findings).await;
+    KnownTopics::judge(&io, &mut findings, true).await.map_err(|error| error.to_string())?;
     findings.leftovers.extend(findings.abandoned.iter().map(LogInspection::dir));
     if findings.commit_log().is_none() && directory.had_commit_log(&io).await {
         findings.miss_commit_log();

@@ -21,6 +21,7 @@ pub(crate) mod staged_heal;
 pub(crate) mod start;
 pub(crate) mod tomls;
 mod tool;
+pub(crate) mod vanished;
 
 pub use data_format::is_free;
 pub use inspector::Inspector;

@@ -6,15 +6,15 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::history::Removal;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
-use crate::engine::io::reading::list_with_retry;
+use crate::engine::io::reading::{list_or_nothing, list_with_retry};
 use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::{create, files, history};
 use crate::engine::ordered::OrderedSet;
 use crate::engine::recovery::inspect::{Conclusion, DirectoryInspection, LogInspection, MISSING_LOG};
-use crate::engine::recovery::metadata_files;
 use crate::engine::recovery::room::RecoverySpace;
 use crate::engine::recovery::tomls::{read_toml, read_tomls};
 use crate::engine::recovery::tool::Tool;
+use crate::engine::recovery::{metadata_files, vanished};
 use crate::engine::settings::Settings;
 use crate::engine::topic::TopicDescription;
 use crate::engine::topic::assembly::{self, Assembly, Folder, Folders, FoundTopic};
@@ -133,7 +133,8 @@ pub(crate) async fn folders_of(io: &Io, given: &str) -> IoResult<OrderedSet<Stri
     Ok(tomls.into_keys().filter(|name| name == given).collect())
 }
 
-/// A tool that finds the folders in which a topic lacks its partition. It reads no segment, and changes nothing.
+/// A tool that finds the folders in which a topic lacks its partition, also if it lacks all. It reads no segment, and
+/// changes nothing.
 pub fn missing_partitions() -> Tool<Vec<String>> {
     Tool::running(|io| async move {
         let mut tomls = read_tomls(&io, |_| true).await.map_err(|error| error.detail)?;
@@ -142,6 +143,12 @@ pub fn missing_partitions() -> Tool<Vec<String>> {
         let mut lacking = Vec::new();
         for FoundTopic { description, missing, foreign, .. } in assemble(&io, &folders).await.topics {
             lacking.extend(missing.into_iter().chain(foreign).map(|index| description.folder(index)));
+        }
+        let gone = vanished::folders(async |dir| list_or_nothing(&io, dir).await).await;
+        for folder in gone.map_err(|error| error.detail)? {
+            if !lacking.contains(&folder) {
+                lacking.push(folder);
+            }
         }
         Ok(lacking)
     })

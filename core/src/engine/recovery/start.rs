@@ -23,6 +23,7 @@ use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryInspection, 
 use crate::engine::recovery::partitions;
 use crate::engine::recovery::restore::{self, remove_leftover};
 use crate::engine::recovery::room::RecoverySpace;
+use crate::engine::recovery::vanished::KnownTopics;
 use crate::engine::settings::Settings;
 use crate::engine::topic::TopicDescription;
 use alloc::boxed::Box;
@@ -115,6 +116,8 @@ pub(crate) async fn start(
     {
         findings.miss_commit_log();
     }
+    let known = KnownTopics::judge(&io, &mut findings, storage.records_topics.get()).await;
+    let known = known.map_err(|error| halt(StorageError::Halt(error), "recovery"))?;
     // Without the commit log nobody knows which topics are healthy.
     let damaged_commit_log = findings.commit_log().filter(|log| log.conclusion == Conclusion::Corrupt);
     let serve_healthy = config.serve_healthy && damaged_commit_log.is_none();
@@ -142,10 +145,14 @@ pub(crate) async fn start(
         // The steps below may need its space.
         remove_leftover(&io, layout::SNAPSHOT).await.map_err(|error| halt(error, "recovery"))?;
     }
+    known.remove_leaving(&io).await.map_err(|error| halt(error, "recovery"))?;
     let topics = core::mem::take(&mut findings.descriptions);
     let room = RecoverySpace::new(&io, &config, &findings);
     let mut logs =
         restore_all(&io, &config, &storage, &room, findings, format).await.map_err(|error| halt(error, "recovery"))?;
+    if storage.records_topics.get() {
+        known.add_missing(&io, &logs).await.map_err(|error| halt(error, "recovery"))?;
+    }
     skip_used_sequences(&mut logs);
     let is_new = logs.is_empty() && quarantined.is_empty();
     let is_default = |topic: &str| topic == layout::DEFAULT_TOPIC;

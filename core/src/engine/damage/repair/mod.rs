@@ -53,7 +53,7 @@ use crate::engine::format::layout;
 use crate::engine::io::Io;
 use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::partitions::folders_of;
-use crate::engine::recovery::{Tool, data_format, staged_heal};
+use crate::engine::recovery::{Tool, data_format, staged_heal, vanished};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -128,16 +128,18 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     // The commit log is repaired separately, by `commit_log.rs`.
     let is_surveyed = |name: &str| layout::is_log_name(name) && name != layout::COMMIT_LOG;
     let mut names = topics.iter().filter(|entry| entry.is_dir && is_surveyed(&entry.name)).peekable();
-    if names.peek().is_none() && preview.files.is_empty() {
+    let vanished = vanished::folders(async |dir| originals.list(dir).await).await.map_err(told)?;
+    if names.peek().is_none() && preview.files.is_empty() && vanished.is_empty() {
         if io.list(layout::TOPICS_NEW).await.is_ok() {
             return Err(data_format::ONLY_A_MIRROR.into());
         }
         return Err("there are no topics in it, so this is no data directory, or only a backup can help".into());
     }
-    let scope = match &options.topic {
-        Some(topic) => folders_of(&io, topic).await.map_err(told)?,
-        None => OrderedSet::new(),
-    };
+    let mut scope = OrderedSet::new();
+    if let Some(topic) = &options.topic {
+        scope = folders_of(&io, topic).await.map_err(told)?;
+        scope.extend(vanished.iter().filter(|folder| *folder == topic).cloned());
+    }
     if let Some(topic) = &options.topic
         && scope.is_empty()
         && preview.files.is_empty()
@@ -201,6 +203,9 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     if knows_all_formats {
         let is_partial = options.topic.is_some() || !preview.files.is_empty();
         survey.partitions(is_in_scope, is_partial).await.map_err(RepairError::into_message)?;
+        for folder in vanished.iter().filter(|folder| is_in_scope(folder)) {
+            survey.give_up_topic(folder);
+        }
     }
     if !would_be_whole(&commit_dir) {
         survey.commit_log();

@@ -64,6 +64,21 @@ impl Survey<'_> {
         Ok(())
     }
 
+    /// Plans to forget a topic of which nothing is left. Call this after [`Survey::partitions`], which begins a
+    /// partition 0 anew if the topic has others.
+    pub(super) fn give_up_topic(&mut self, folder: &str) {
+        if self.surveyed.contains_key(folder) {
+            return;
+        }
+        let name = LogName::topic(folder);
+        let note = "the topic is missing with all its messages, groups and work queues; if a backup has it, put its \
+                    folders back instead of repairing; otherwise it counts as deleted";
+        self.plan.note_damaged_file(&name, &name.dir(), MISSING_LOG, note.into());
+        self.plan.remove(layout::known(&name.dir()));
+        // The commit log may have its last messages.
+        self.nameless.push(name);
+    }
+
     /// Plans to restore what each partition of a topic has lost, from the other partitions.
     async fn complete(&mut self, found: &FoundTopic, is_in_scope: impl Fn(&str) -> bool) -> Result<(), RepairError> {
         let FoundTopic { description: topic, missing, foreign, .. } = found;

@@ -29,6 +29,8 @@ pub(crate) struct LogStorage {
     pub(crate) awaits_store: core::cell::Cell<bool>,
     /// The start has found only what the store has, because it follows a takeover.
     pub(crate) starts_as_store: core::cell::Cell<bool>,
+    /// The broker has no copies, so it records its topics in `log/known.rs`.
+    pub(crate) records_topics: core::cell::Cell<bool>,
     pub(crate) disk: DiskState,
     pub(crate) sharing: Sharing,
     /// The start reads them, and the catalogue keeps their file.
@@ -43,6 +45,7 @@ impl LogStorage {
         Rc::new(LogStorage {
             awaits_store: false.into(),
             starts_as_store: false.into(),
+            records_topics: false.into(),
             disk: DiskState::default(),
             sharing: Sharing::default(),
             deleted_streams: RefCell::default(),
