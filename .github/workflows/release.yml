@@ -1,4 +1,4 @@
-# At a tag such as v0.7.0, builds every package and attaches it to a draft of the release. A maintainer publishes that.
+# At a tag such as v0.8.0, builds every package and attaches it to a draft of the release. A maintainer publishes that.
 name: release
 
 on:

@@ -144,3 +144,15 @@ fn count_listed(mut from: u64, end: u64, mut page: impl FnMut(u64) -> Result<Vec
     }
     Ok(count)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_purge_ends_at_an_offset_a_position_or_the_end() {
+        assert_eq!(before("end"), Ok(Before::End));
+        assert_eq!(before("12"), Ok(Before::Message(MessageName { partition: None, offset: 12 })));
+        assert_eq!(before("yesterday").unwrap_err(), "write an offset, a position such as 2:17, or end");
+    }
+}

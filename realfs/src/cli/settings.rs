@@ -52,9 +52,8 @@ static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
 /// The data directory, if nothing else is said.
 pub(crate) const DATA: &str = "plimsoll-data";
 
-/// A takeover that nobody has ordered sets aside what was only `DURABLE`, and must not read for long.
-const DEFAULTS_IN_PAIR: [(&str, &str); 3] =
-    [("takeover-after", "4s"), ("xadd-level", "replicated"), ("check-before-ready", "64MiB")];
+/// A standby takes over by itself, and must not read for long before it serves.
+const DEFAULTS_IN_PAIR: [(&str, &str); 2] = [("takeover-after", "4s"), ("check-before-ready", "64MiB")];
 
 fn defaults() -> ProcessOptions {
     ProcessOptions::from(ServeOptions {
@@ -128,8 +127,8 @@ fn of_process() -> [Setting; 25] {
             "pair",
             "URL",
             "Object store of two machines that look after each other. Give both the same settings: one serves, and the \
-             other takes over when that fails or stops. Other defaults then are --takeover-after 4s, --xadd-level \
-             replicated and --check-before-ready 64MiB",
+             other takes over when that fails or stops. Other defaults then are --takeover-after 4s and \
+             --check-before-ready 64MiB",
             |options| options.pair.clone().unwrap_or_else(|| "off".to_owned()),
             |options, text| {
                 options.pair = store_address(text)?;
@@ -564,6 +563,10 @@ impl ResolvedSettings {
         SETTINGS.iter().zip(&self.origins).map(|(setting, origin)| (setting, (setting.show)(&self.options), origin))
     }
 
+    fn is_given(&self, name: &str) -> bool {
+        self.rows().any(|(setting, _, origin)| setting.name == name && *origin != Origin::Default)
+    }
+
     fn set(&mut self, name: &str, text: &str, origin: Origin) -> Result<(), String> {
         let Some(at) = SETTINGS.iter().position(|setting| setting.name == name) else {
             let plain = |name: &str| name.replace(['-', '_', '.'], "").to_lowercase();
@@ -617,10 +620,12 @@ pub(crate) fn resolve(given: &CommandLineSettings) -> Result<ResolvedSettings, S
     }
     if resolved.options.pair.is_some() {
         for (name, text) in DEFAULTS_IN_PAIR {
-            if resolved.rows().any(|(setting, _, origin)| setting.name == name && *origin == Origin::Default) {
+            if !resolved.is_given(name) {
                 resolved.set(name, text, Origin::Default)?;
             }
         }
+    } else if resolved.is_given("replicate") && resolved.options.config.replicates_directly {
+        return Err("--replicate direct needs a pair; add --pair URL, or leave the setting out".into());
     }
     resolved.validate()?;
     Ok(resolved)
@@ -722,7 +727,8 @@ mod tests {
             "a.example:9092",
             "7717=a.example:9092",
             "replicated",
-            "direct",
+            "durable",
+            "store",
             "1.2",
         ]
         .iter()

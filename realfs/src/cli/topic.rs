@@ -339,8 +339,5 @@ mod tests {
     fn a_mistake_names_the_flag_and_what_to_write() {
         let told = words(&["--retain-age", "7"]).expect_err("a mistake").to_string();
         assert!(told.contains("--retain-age <TIME|off>") && told.contains("30s"), "{told}");
-        assert_eq!(before("end"), Ok(Before::End));
-        assert_eq!(before("12"), Ok(Before::Message(MessageName { partition: None, offset: 12 })));
-        assert_eq!(before("yesterday").unwrap_err(), "write an offset, a position such as 2:17, or end");
     }
 }

@@ -4,7 +4,7 @@ use super::{config, started, started_with_store};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::CopyId;
-use plimsoll_sim::copies::{Machine, Reach, Store};
+use plimsoll_sim::copies::{Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Seeded, Vandal};
 
 const INDEX: &str = "topics/t/log/00000000000000000000.index";

@@ -66,7 +66,7 @@ class AsyncClient(BaseClient[TaskDriver]):
         value: Value,
         *,
         topic: str | None = None,
-        level: Level = Level.DURABLE,
+        level: Level | None = None,
         key: Text | None = None,
         headers: Headers = (),
         sent_ms: int | None = None,
@@ -84,7 +84,7 @@ class AsyncClient(BaseClient[TaskDriver]):
         messages: Sequence[Publication | Value],
         *,
         topic: str | None = None,
-        level: Level = Level.DURABLE,
+        level: Level | None = None,
         id: Id | None = None,
     ) -> Published:
         """As `Client.publish_batch`."""
@@ -95,7 +95,7 @@ class AsyncClient(BaseClient[TaskDriver]):
         messages: Iterable[Publication | Value],
         *,
         topic: str | None = None,
-        level: Level = Level.DURABLE,
+        level: Level | None = None,
         window: int = 256,
         producer: int | None = None,
         first: int = 0,
@@ -109,7 +109,7 @@ class AsyncClient(BaseClient[TaskDriver]):
         run = Run(self._unread, Window(self._engine, encode_all(messages, topic, level, producer, first), window))
         return AsyncOutcomes(self._driver, run)
 
-    async def commit(self, transaction: Transaction, *, level: Level = Level.DURABLE) -> Committed:
+    async def commit(self, transaction: Transaction, *, level: Level | None = None) -> Committed:
         """As `Client.commit`."""
         return await self._driver.run(self._engine.commit(commit(transaction, level)))
 
@@ -404,7 +404,7 @@ class AsyncClient(BaseClient[TaskDriver]):
         """
         return await self._ask(kafka_transactions.abort(id, serial))
 
-    async def force(self, level: Level = Level.DURABLE) -> Level:
+    async def force(self, level: Level | None = None) -> Level:
         """Waits until everything that this client has published has reached this level. Returns the level that it has.
 
         Raises `ConnectionLost` if a connection ended with publishes below the level. A later call does not cover those.

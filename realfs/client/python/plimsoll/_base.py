@@ -52,7 +52,7 @@ class BaseClient[Driver: (ThreadDriver, TaskDriver)]:
         timeout, retry_for = check.seconds("timeout", timeout), check.seconds("retry_for", retry_for)
         addresses = address if isinstance(address, str) else check.items("address", '"host:port" or a list of addresses', address)
         self._options = Options(
-            addresses, user, password, consumer, timeout, retry_for, failover, context, strict_level,
+            addresses, user, password, consumer, timeout, retry_for, failover, context,
             partitions=partitions, insecure=insecure,
         )
         self._reset()

@@ -46,9 +46,8 @@ class Client(BaseClient[ThreadDriver]):
     stops then counts as a lost connection, and `read` can raise `Diverged`. `failover` asks for the same with one address, which leads to
     another broker after a takeover.
 
-    A broker with too few copies answers REPLICATED with DURABLE. That is logged, or with `strict_level` raised as `LevelNotReached`.
-    That holds for publishes, `force`, `commit`, `ack_at` and `confirm_at`. The logger `plimsoll` warns once for each
-    outage.
+    A request that names no level gets the broker's default: REPLICATED if it has copies, and otherwise DURABLE. A level that is not
+    reached always raises, so `strict_level` has no effect.
 
     Wrong arguments raise `TypeError` or `ValueError` before anything is sent. A call that is interrupted or cancelled
     may have been carried out. Messages that it took are delivered again, at the latest when their lease ends.
@@ -106,7 +105,7 @@ class Client(BaseClient[ThreadDriver]):
         value: Value,
         *,
         topic: str | None = None,
-        level: Level = Level.DURABLE,
+        level: Level | None = None,
         key: Text | None = None,
         headers: Headers = (),
         sent_ms: int | None = None,
@@ -135,7 +134,7 @@ class Client(BaseClient[ThreadDriver]):
         messages: Sequence[Publication | Value],
         *,
         topic: str | None = None,
-        level: Level = Level.DURABLE,
+        level: Level | None = None,
         id: Id | None = None,
     ) -> Published:
         """Publishes messages of which all are stored or none, after any crash."""
@@ -146,7 +145,7 @@ class Client(BaseClient[ThreadDriver]):
         messages: Iterable[Publication | Value],
         *,
         topic: str | None = None,
-        level: Level = Level.DURABLE,
+        level: Level | None = None,
         window: int = 256,
         producer: int | None = None,
         first: int = 0,
@@ -185,7 +184,7 @@ class Client(BaseClient[ThreadDriver]):
         # No variable holds the result. The traceback of a failure would refer to it, and delay its finalizer.
         return Outcomes(self._driver, run)
 
-    def commit(self, transaction: Transaction, *, level: Level = Level.DURABLE) -> Committed:
+    def commit(self, transaction: Transaction, *, level: Level | None = None) -> Committed:
         """Does all parts of a transaction or none, and returns when it has reached the level, which is at least DURABLE. `force` does
         not raise it later. With an id it is repeated when the connection is lost. See `Committed.duplicate` and `.degraded`.
 
@@ -523,7 +522,7 @@ class Client(BaseClient[ThreadDriver]):
         """
         return self._ask(kafka_transactions.abort(id, serial))
 
-    def force(self, level: Level = Level.DURABLE) -> Level:
+    def force(self, level: Level | None = None) -> Level:
         """Waits until everything that this client has published has reached this level. Returns the level that it has.
 
         Raises `ConnectionLost` if a connection ended with publishes below the level. A later call does not cover those.

@@ -63,7 +63,6 @@ class Options:
     retry_for: float
     failover: bool
     tls: ssl.SSLContext | None
-    strict_level: bool
     partitions: bool = False
     insecure: bool = False
     slot: WorkerSlot | None = None

@@ -12,7 +12,7 @@ from ._connection import STARTING_PAUSE, Options
 from ._connector import Connector
 from ._consumer import Consumer, Deliveries
 from ._errors import CannotConnect, ConnectionLost, Refused
-from ._levels import Callers, LevelCheck, Unforced
+from ._levels import Callers, Unforced, check_level
 from ._position import Location, locate
 from ._protocol import TEMPORARY, Level, Request, as_level
 from ._reader import Reader
@@ -29,7 +29,6 @@ IN_FLIGHT_MAX = 256
 class Engine:
     def __init__(self, options: Options, driver: Callers) -> None:
         self.connector = Connector(options)
-        self.levels = LevelCheck(options.strict_level)
         self.unforced = Unforced(driver)
         self._reader = Reader()
         self._begin()
@@ -53,7 +52,7 @@ class Engine:
             session, begun = self.session, time.monotonic()
             steps = self._repeat(session, partial(session.ask, request), begun) if request.has_id else session.ask(request, begun)
             result = yield from self._in_flight.run(steps)
-        yield from self.levels.check(request.level, result)
+        check_level(request.level, result)
         return result
 
     def ask_each(self, each: Sequence[Request[T]]) -> Steps[list[T]]:
@@ -66,7 +65,7 @@ class Engine:
         level = as_level(level)
         reached = min((yield from self.ask_each(requests.confirm_at(topic, queue, offsets, level))))
         # Only now, because `LevelNotReached` says that all partitions were confirmed.
-        yield from self.levels.check(level, reached)
+        check_level(level, reached)
         return reached
 
     def commit(self, request: Request[Committed]) -> Steps[Committed]:
@@ -74,7 +73,7 @@ class Engine:
             return (yield from self.ask(request))
         attempt, begun = partial(self._consumer.commit, request), time.monotonic()
         committed = yield from (self._repeat(self.session, attempt, begun) if request.has_id else attempt(begun))
-        yield from self.levels.check(request.level, committed)
+        check_level(request.level, committed)
         return committed
 
     def poll(self, request: Callable[[int], Request[Deliveries]], wait_ms: int) -> Steps[Deliveries]:
@@ -84,15 +83,16 @@ class Engine:
         return self._consumer.read(topic, locate(offset), max, wait_ms)
 
     def force(self, request: Request[Level]) -> Steps[Level]:
-        assert request.level is not None
         try:
             reached = yield from self.session.ask(request)
         except ConnectionLost:
-            self.unforced.take_loss(request.level)
+            self.unforced.take_loss(request.level or Level.DURABLE)
             raise
-        if self.unforced.take_loss(request.level):
-            raise ConnectionLost(f"a connection ended before its publishes were known to be {request.level.name}; publish them again")
-        yield from self.levels.check(request.level, reached)
+        # Only the reply tells which level is the broker's default.
+        level = request.level or reached
+        if self.unforced.take_loss(level):
+            raise ConnectionLost(f"a connection ended before its publishes were known to be {level.name}; publish them again")
+        check_level(request.level, reached)
         return reached
 
     def _repeat(self, session: Session, attempt: Callable[[float], Steps[T]], begun: float) -> Steps[T]:

@@ -57,7 +57,7 @@ class Refused(PlimsollError):
 
 
 class LevelNotReached(PlimsollError):
-    """With `strict_level=True`: the request was carried out and is DURABLE, but not REPLICATED. `result` is what the call would return."""
+    """The request was carried out and is DURABLE, but not REPLICATED. `result` is what the call would return."""
 
     def __init__(self, text: str, result: Any) -> None:
         super().__init__(text)

@@ -12,7 +12,6 @@ from ._callers import FORCER, PUBLISHER
 from ._errors import LevelNotReached
 from ._link import Link
 from ._protocol import Level, Published
-from ._steps import Invoke, Steps
 from ._transaction import Committed
 
 log = logging.getLogger("plimsoll")
@@ -64,24 +63,11 @@ class Unforced:
         return is_lost
 
 
-class LevelCheck:
-    """A broker with too few copies answers REPLICATED with DURABLE."""
-
-    def __init__(self, is_strict: bool) -> None:
-        self._is_strict = is_strict
-        self._is_degraded = False
-
-    def check(self, asked: Level | None, result: object) -> Steps[None]:
-        """Raises, or logs once for each outage."""
-        if asked is not Level.REPLICATED:
-            return
-        reached = result.level if isinstance(result, (Published, Committed)) else result[1] if isinstance(result, tuple) else result
-        assert isinstance(reached, Level)
-        was_degraded, self._is_degraded = self._is_degraded, reached < asked
-        if not self._is_degraded:
-            return
-        text = f"asked for {asked.name}, but reached only {reached.name}: the broker has too few copies"
-        if self._is_strict:
-            raise LevelNotReached(text, result)
-        if not was_degraded:
-            yield Invoke(lambda: log.warning("%s; check the level of each result, or create the client with strict_level=True", text))
+def check_level(asked: Level | None, result: object) -> None:
+    """Raises if a reply names less than REPLICATED, although that was asked for."""
+    if asked is not Level.REPLICATED:
+        return
+    reached = result.level if isinstance(result, (Published, Committed)) else result[1] if isinstance(result, tuple) else result
+    assert isinstance(reached, Level)
+    if reached < asked:
+        raise LevelNotReached(f"asked for {asked.name}, but reached only {reached.name}: the broker has too few copies", result)

@@ -206,6 +206,14 @@ class Request(Generic[T]):
         return replace(self, target=target, needs_partitions=target.uses_positions)
 
 
+def level_word(level: Level | None) -> tuple[str, Level]:
+    """The word that asks for a level or for the broker's default, and the least level that the reply can have."""
+    if level is None:
+        return "DEFAULT", Level.DURABLE
+    level = as_level(level)
+    return level.name, level
+
+
 def as_level(level: object) -> Level:
     if isinstance(level, Level):
         return level
@@ -342,7 +350,7 @@ def _encode(message: Publication | Value) -> tuple[list[str], bytes]:
     return words, b"" if is_null else check.data("value", message.value)
 
 
-def publish(topic: str | None, level: Level, message: Publication | Value, id: Id | None) -> Request[Published]:
+def publish(topic: str | None, level: Level | None, message: Publication | Value, id: Id | None) -> Request[Published]:
     """Publishes one message."""
     attributes, value = _encode(message)
     if (own := _own_id(message)) is not None:
@@ -350,10 +358,10 @@ def publish(topic: str | None, level: Level, message: Publication | Value, id: I
             raise ValueError("a message has an id of its own, and publish_all has a producer; give only one of them")
         id = own
     words = [len(value), *attributes, *id_words(id), *_priority_words([message])]
-    return _publish("PUBN", topic, as_level(level), words, value, id is not None)
+    return _publish("PUBN", topic, level, words, value, id is not None)
 
 
-def publish_batch(topic: str | None, level: Level, messages: Sequence[Publication | Value], id: Id | None) -> Request[Published]:
+def publish_batch(topic: str | None, level: Level | None, messages: Sequence[Publication | Value], id: Id | None) -> Request[Published]:
     """Publishes messages of which all are stored or none."""
     messages = check.items("messages", "a list of messages", messages)
     if any(_own_id(message) is not None for message in messages):
@@ -363,7 +371,7 @@ def publish_batch(topic: str | None, level: Level, messages: Sequence[Publicatio
         for part in (" ".join(attributes).encode(), value):
             body += len(part).to_bytes(4, "big") + part
     words = [len(messages), len(body), *id_words(id), *_priority_words(messages), "META"]
-    return _publish("PUBB", topic, as_level(level), words, bytes(body), id is not None)
+    return _publish("PUBB", topic, level, words, bytes(body), id is not None)
 
 
 def _priority_words(messages: Sequence[Publication | Value]) -> list[str]:
@@ -386,9 +394,10 @@ def id_words(id: Id | None) -> list[str]:
     return ["id=" + check.escaped(id) if isinstance(id, str) else "id={}:{}".format(*id)]
 
 
-def _publish(verb: str, topic: str | None, level: Level, words: Sequence[object], body: bytes, has_id: bool) -> Request[Published]:
-    data = request_line(verb, topic, [level.name, *words]) + body + b"\n"
-    return Request(data, partial(read_published, level, has_id), level=level, has_id=has_id)
+def _publish(verb: str, topic: str | None, level: Level | None, words: Sequence[object], body: bytes, has_id: bool) -> Request[Published]:
+    word, least = level_word(level)
+    data = request_line(verb, topic, [word, *words]) + body + b"\n"
+    return Request(data, partial(read_published, least, has_id), level=least, has_id=has_id)
 
 
 def read_published(asked: Level, has_id: bool, buffer: Buffer) -> Generator[None, None, Published]:

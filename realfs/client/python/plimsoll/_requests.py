@@ -23,6 +23,7 @@ from ._protocol import (
     ask_list,
     ask_messages,
     fields,
+    level_word,
     number_and_level,
     topic_name,
 )
@@ -188,9 +189,9 @@ def claim(
     return _deliver("CLAIM", _group(topic, queue), [integer("max", max), idle, *_integers(lease_ms=lease_ms, first=first)], 0)
 
 
-def force(level: Level) -> Request[Level]:
-    level = as_level(level)
-    return replace(ask("FORCE", None, [level.name], "FORCED ", lambda text: Level[text]), level=level)
+def force(level: Level | None) -> Request[Level]:
+    word, least = level_word(level)
+    return replace(ask("FORCE", None, [word], "FORCED ", lambda text: Level[text]), level=None if level is None else least)
 
 
 def confirm(topic: str | None, queue: str, offsets: Sequence[Location]) -> list[Request[None]]:

@@ -12,7 +12,7 @@ from typing import Any
 from . import _arguments as check
 from . import _requests as requests
 from ._position import Location, Position, known_position
-from ._protocol import Buffer, Delay, Headers, Id, Level, Publication, Request, Text, Value, as_level, ask, fields, publish
+from ._protocol import Buffer, Delay, Headers, Id, Level, Publication, Request, Text, Value, as_level, ask, fields, level_word, publish
 
 
 @dataclass(frozen=True)
@@ -99,14 +99,15 @@ def copy_results(returned: object, begun: float) -> Transaction | None:
     return results
 
 
-def commit(transaction: Transaction, level: Level) -> Request[Committed]:
+def commit(transaction: Transaction, level: Level | None) -> Request[Committed]:
     if not isinstance(transaction, Transaction):
         raise TypeError(check.wrong("transaction", "a Transaction", transaction))
     parts, has_id = tuple(transaction._parts), transaction._id is not None
     if has_id and not transaction._has_publish:
         raise ValueError("a transaction with an id needs a publish, whose topic remembers the id")
-    asked, body = max(as_level(level), Level.DURABLE), b"".join(part.data for part in parts)
-    line = ask("TX", None, [asked.name, len(body)], "COMMITTED ", str)
+    word, asked = level_word(None if level is None else max(as_level(level), Level.DURABLE))
+    body = b"".join(part.data for part in parts)
+    line = ask("TX", None, [word, len(body)], "COMMITTED ", str)
 
     def reply(buffer: Buffer) -> Generator[None, None, Committed]:
         committed = _committed((yield from line.read(buffer)), asked, buffer.has_partitions)

@@ -12,6 +12,7 @@ from ._connection import FULL_PAUSE
 from ._engine import Engine, in_doubt
 from ._errors import CannotConnect, ConnectionLost, Refused
 from ._link import Call
+from ._levels import check_level
 from ._protocol import TEMPORARY, Level, Publication, Published, Request, Value, as_level, publish, topic_name
 from ._session import Session
 from ._steps import Invoke, Steps, sleep
@@ -25,7 +26,7 @@ def is_in_memory(messages: object) -> bool:
 
 
 def encode_all(
-    messages: Iterable[Publication | Value], topic: str | None, level: Level, producer: int | None, first: int
+    messages: Iterable[Publication | Value], topic: str | None, level: Level | None, producer: int | None, first: int
 ) -> Iterator[Request[Published]]:
     """Checks the arguments at once, and the messages too if they are in memory."""
     if isinstance(messages, (bytes, bytearray)) or not (isinstance(messages, Iterable) or hasattr(messages, "__getitem__")):
@@ -33,7 +34,7 @@ def encode_all(
     if isinstance(messages, (str, Mapping)):
         part = "character of a str" if isinstance(messages, str) else "key of a mapping"
         warnings.warn(f"publish_all makes a message of each {part}; pass a list, or use publish", RuntimeWarning, stacklevel=3)
-    topic, level = topic_name(topic), as_level(level)
+    topic, level = topic_name(topic), None if level is None else as_level(level)
     producer = None if producer is None else check.integer("producer", producer)
     numbered = enumerate(messages, check.integer("first", first))
     encoded = (publish(topic, level, message, None if producer is None else (producer, number)) for number, message in numbered)
@@ -80,7 +81,7 @@ class Window:
             yield from self._repeat(session)
         self._entries.popleft()
         if isinstance(entry.outcome, Published):
-            yield from self._engine.levels.check(entry.request.level, entry.outcome)
+            check_level(entry.request.level, entry.outcome)
         return entry.outcome
 
     def _fill(self, session: Session) -> Steps[None]:

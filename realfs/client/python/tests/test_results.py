@@ -88,16 +88,14 @@ class Blocking(Case):
         client = self.connect()
         self.assertEqual([client.publish("a", id=(1, 1)).duplicate, client.publish("b").duplicate], [None, False])
 
-    def test_a_lower_level_is_marked_and_logged_once_for_each_outage(self):
-        self.script("OK 0 DURABLE", "OK 1 DURABLE new=field", "OK 2 REPLICATED", "OK 3 DURABLE")
-        client = self.connect()
-        with self.assertLogs("plimsoll", "WARNING") as logs:
-            self.assertEqual([client.publish("a", level=Level.REPLICATED).degraded for _ in range(4)], [True, True, False, True])
-        self.assertEqual(len(logs.output), 2)
+    def test_a_request_without_a_level_asks_for_the_default(self):
+        requests, client = self.script("OK 0 REPLICATED", "FORCED REPLICATED"), self.connect()
+        self.assertEqual([client.publish("a").level, client.force()], [Level.REPLICATED] * 2)
+        self.assertEqual(requests, [b"PUBN DEFAULT 1\na\n", b"FORCE DEFAULT\n"])
 
-    def test_a_strict_client_raises_for_a_lower_level(self):
+    def test_a_lower_level_raises(self):
         self.script("OK 0 DURABLE", "OK 1 DURABLE", "ACKED 1 DURABLE", "CONFIRMED 1 DURABLE", "FORCED DURABLE")
-        client, level = self.connect(strict_level=True), Level.REPLICATED
+        client, level = self.connect(), Level.REPLICATED
         with self.assertRaises(LevelNotReached) as raised:
             client.publish("a", level=level)
         self.assertEqual(raised.exception.result, Published(0, Level.DURABLE))
@@ -116,7 +114,7 @@ class Blocking(Case):
         requests, client = self.script(None, None, "ERR STOPPING now", "OK 0 DURABLE duplicate=yes"), self.connect()
         self.assertRaises(ConnectionLost, client.publish, "a")
         self.assertTrue(client.publish("b", id=(1, 2)).duplicate)
-        self.assertEqual(requests, [b"PUBN DURABLE 1\na\n"] + [b"PUBN DURABLE 1 id=1:2\nb\n"] * 3)
+        self.assertEqual(requests, [b"PUBN DEFAULT 1\na\n"] + [b"PUBN DEFAULT 1 id=1:2\nb\n"] * 3)
         self.assertRaises(ConnectionLost, self.connect(retry_for=0.1).publish, "never answered", id=(1, 3))
 
     def test_a_refused_repetition_leaves_the_outcome_unknown(self):

@@ -73,12 +73,10 @@ class Blocking(Case):
             self.assertEqual(requests[2:], requests[1:2] * 3)
 
     def test_a_lower_level_is_told(self) -> None:
-        self.script("COMMITTED DURABLE 4", "COMMITTED DURABLE 5 later=x", enable=KNOWS)
+        self.script("COMMITTED DURABLE 5 later=x", enable=KNOWS)
         transaction = Transaction().publish("x")
-        with self.assertLogs("plimsoll", "WARNING"):
-            self.assertTrue(self.connect().commit(transaction, level=Level.REPLICATED).degraded)
         with self.assertRaises(LevelNotReached) as raised:
-            self.connect(strict_level=True).commit(transaction, level=Level.REPLICATED)
+            self.connect().commit(transaction, level=Level.REPLICATED)
         self.assertEqual(raised.exception.result.results, (5,))
 
 

@@ -253,8 +253,8 @@ fn pair(status: &Measured, metrics: &Metrics) -> Result<String, String> {
     }
     let promise = metrics.of("pair_promise").next();
     match promise.and_then(|promise| value(promise, "state")) {
-        Some("direct") => {}
-        None | Some("store") => return Err("a takeover can lack DURABLE messages; set --replicate direct".into()),
+        Some("direct" | "store") => {}
+        None => return Err("a takeover can lack DURABLE messages; upgrade the broker".into()),
         Some(_) => return Err(promise.map(|promise| text(promise, "description")).unwrap_or_default()),
     }
     if has("differences") {
@@ -263,7 +263,7 @@ fn pair(status: &Measured, metrics: &Metrics) -> Result<String, String> {
     if has("set_aside_messages") || has("partner_set_aside_messages") {
         return Err("messages were set aside; see plimsoll status".into());
     }
-    Ok("the standby is ready, and replication is direct".into())
+    Ok("the standby is ready, and a takeover keeps every DURABLE message".into())
 }
 
 fn list(names: &BTreeSet<String>) -> String {
