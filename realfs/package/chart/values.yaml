@@ -14,7 +14,7 @@ tlsSecret: ""
 insecure: false
 
 pair:
-  # With an object store, such as s3://bucket/prefix, two brokers run as a pair with --replicate direct.
+  # With an object store, such as s3://bucket/prefix, two brokers run as a pair.
   store: ""
   # A Secret with the store's variables, such as AWS_ACCESS_KEY_ID.
   credentials: ""

@@ -217,7 +217,7 @@ class Clients:
                     log.warning("share group: %s", error)
 
     def _publish(self) -> None:
-        with Client(self.addresses, **tuned({"timeout": 5, "strict_level": True})) as client:
+        with Client(self.addresses, **tuned({"timeout": 5})) as client:
             number = 0
             while self._is_publishing:
                 value = b"job-%d" % number

@@ -280,7 +280,7 @@ def kill(setups: Setups) -> None:
                 primary.start()
             settle(pair)
             has_alert = "set aside" in plimsoll("status", "--address", pair.addresses)
-            if replicate == "direct" and (missing[replicate] or has_alert):
+            if missing[replicate] or has_alert:
                 raise Failure(f"{missing[replicate]:.0f} answered messages are missing, or something is set aside")
     show(f"{REPEATS} kills under Python, pub and HTTP: missing messages", missing)
 

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from clients import Clients, read_committed
-from machines import IS_DIRECT, Failure
+from machines import Failure
 from plimsoll import Level
 from writer import Answer, Writer, read_log
 
@@ -35,13 +35,11 @@ def expect(problems: list[str]) -> None:
         raise Failure("the ledger:\n  " + "\n  ".join(problems))
 
 
-def check_round(addresses: str, writers: Sequence[Writer], since: float, is_durable_kept: bool) -> list[str]:
-    """What was answered since that moment is in its place. An unordered takeover can lack DURABLE, unless the
-    pair replicates directly."""
+def check_round(addresses: str, writers: Sequence[Writer], since: float) -> list[str]:
+    """What was answered since that moment is in its place."""
     problems = []
     for topic in ("replicated", "durable"):
-        promised = [it for it in answers(writers, topic)
-                    if it.answered > since and (is_durable_kept or IS_DIRECT or it.level == Level.REPLICATED)]
+        promised = [it for it in answers(writers, topic) if it.answered > since]
         log = read_log(addresses, topic, min((it.offset for it in promised), default=0)) if promised else {}
         misplaced = (it for it in promised if log.get(it.offset) != it.value)
         problems += none(f"messages of {topic} are not at their offsets", misplaced)
@@ -68,7 +66,7 @@ def unfinished(clients: Clients) -> list[str]:
 def check_all(addresses: str, writers: Sequence[Writer], clients: Clients, is_imported: bool) -> list[str]:
     billed = read_committed(addresses, "billed")
     problems = [
-        *check_round(addresses, writers, 0, is_durable_kept=False),
+        *check_round(addresses, writers, 0),
         *check_one_primary(writers),
         *exactly_once("orders", clients.orders, read_committed(addresses, "orders")),
         *exactly_once("committed bills", clients.committed, billed),

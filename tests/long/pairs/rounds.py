@@ -206,7 +206,7 @@ class Test:
         expected = {"none": primary, "possible": successor}.get(fault.takeover, standby)
         if successor is not expected or (unordered and fault.takeover in ("none", "ordered")):
             raise Failure(f"{successor.name} serves, and {expected.name} should; the takeovers were {takeovers}")
-        ledger.expect(ledger.check_round(pair.addresses, self.writers, since, is_durable_kept=not unordered))
+        ledger.expect(ledger.check_round(pair.addresses, self.writers, since))
         return f"{primary.name} -> {successor.name}, {told}all well {now() - healed:.1f} s after its end"
 
     def finish(self) -> None:

@@ -13,7 +13,7 @@
 {{- if and .Values.pair.credentials (not .Values.pair.store) }}
   {{- fail "pair.credentials is set, and pair.store is not; set both for a pair, or neither" }}
 {{- end }}
-{{- $ofStorage := list "data" "copy" "from" "standby" "pair" "replicate" }}
+{{- $ofStorage := list "data" "copy" "from" "standby" "pair" }}
 {{- $ofNetwork := list "listen" "pair-listen" "http" "advertise" "insecure" "users" "tls-cert" "tls-key" }}
 {{- range concat $ofStorage $ofNetwork }}
   {{- if hasKey $.Values.settings . }}

@@ -78,7 +78,6 @@ spec:
             # When one broker becomes a pair, the empty second pod comes first, and finds an empty store.
             - --pair-founder={{ $name }}-0.{{ include "plimsoll.domain" $ }}:7717
             {{- end }}
-            - --replicate=direct
             {{- end }}
             {{- range $setting, $value := .Values.settings }}
             {{- /* Helm would write a large number with an exponent. */}}
