@@ -707,7 +707,7 @@ fn while_the_store_does_not_answer_other_levels_go_on() {
     // After a minute it is given up, and made again.
     machine.store.as_mut().unwrap().condition = Condition::Hangs;
     machine.ask(client, "PUB DURABLE e\n");
-    assert!(machine.run_until(|machine| told(machine, "COPY_LOST ") == 1));
+    assert!(machine.run_until(|machine| told(machine, "COPY_LOST ") == 1 && complete(machine) == 1));
     machine.store.as_mut().unwrap().condition = Condition::Works;
     assert!(machine.run_until(|machine| complete(machine) == 2));
     assert_eq!(machine.ask(client, "PUB REPLICATED f\n"), "OK 5 REPLICATED\n");

@@ -160,7 +160,8 @@ fn p22_a_change_without_room_on_the_disk_is_answered_and_stored_later() {
     is_full.set(false);
     k.h.advance_ms(2000);
     k.restart();
-    k.expect("SCHEDULES", "END 0");
+    // The later requests have waited for the first one, and were not carried out.
+    k.expect("SCHEDULES", "SCHEDULE topic=t name=s … paused=yes …");
 }
 
 fn is_log_write_of_schedules(effect: &Effect, path: &str) -> bool {

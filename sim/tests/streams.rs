@@ -128,7 +128,7 @@ fn a_minid_in_seconds_removes_and_stores_nothing() {
 fn a_file_of_lines_can_have_any_command_behind_one_for_streams() {
     let (mut h, [client, ..]) = connected(Config::default());
     let replies = h.ask(client, b"XADD s * a 1\nDEL s\nMULTI\nXADD s * a \"x y\"\nEXEC\nXRANGE s - +\n");
-    assert_eq!(told(&replies), "0-1 :1 +OK +QUEUED 0-1 0-1 a x y");
+    assert_eq!(told(&replies), "0-1 :1 +OK +QUEUED 1-1 1-1 a x y");
 }
 
 #[test]

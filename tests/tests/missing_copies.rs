@@ -228,7 +228,7 @@ fn p18_without_its_copy_a_broker_stores_nothing_by_default_until_it_may_go_on_al
     }
     assert!(format!("{:?}", add()).contains("NO_COPIES"));
     assert!(command(&["pub", "--level", "durable", "two"]).1.starts_with("1 message DURABLE, offset 1,"));
-    assert_eq!(broker.read_all(None).len(), 1);
+    assert_eq!(Connection::open(broker.address()).ask("READ 1 9 0"), "END 0");
 
     assert_eq!(command(&["copy", "alone"]).0, 0);
     assert!(command(&["pub", "three"]).1.starts_with("1 message DURABLE, offset 2,"));

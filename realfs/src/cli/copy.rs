@@ -49,7 +49,7 @@ Example:
 
 Exit codes: 0 it serves alone, 1 refused, 2 usage, 6 cannot connect.";
 
-/// Go on without a copy that has failed, accept a changed one, or give one up
+/// Go on without a failed copy, accept one, or give one up
 #[derive(clap::Args, Debug)]
 #[command(after_help = HELP)]
 pub(crate) struct Args {

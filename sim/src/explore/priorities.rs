@@ -117,6 +117,8 @@ impl World {
             "fail" => (format!("ABORT @{topic} q {position} {DELAY_MS}"), "ABORTED", DELAY_MS),
             _ => {
                 self.command(worker, &format!("REJECT @{topic} q {position}"))?;
+                // A retry sees the dead letter only when that is replicated.
+                self.until_quiet(None)?;
                 (format!("RETRY @{topic} q all"), "RETRIED 1", 0)
             }
         };

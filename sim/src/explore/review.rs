@@ -26,9 +26,9 @@ impl World {
         self.review_schedules()
     }
 
-    /// The topic `own` keeps everything, and the history does not know it.
+    /// The topic `own` keeps everything, shows what is durable, and the history does not know it.
     pub(super) fn create_own_topic(&mut self, operator: ConnectionId) -> Flow {
-        self.must_answer("P3", operator, "CREATE @own retain-ms=0 compact=no", "CREATED")
+        self.must_answer("P3", operator, "CREATE @own retain-ms=0 compact=no visible=durable", "CREATED")
     }
 
     /// The reply has to begin so.

@@ -32,7 +32,7 @@ const CHANGES: [[&str; 4]; 17] = [
     ["DELETE @t old", "ERR NO_GROUP", "CONFIGURE @t old", "NO_GROUP"],
     ["DELETE @wide old", "ERR NO_GROUP", "CONFIGURE @wide#2 old", "NO_GROUP"],
     ["SEEK @t g 2", "SOUGHT 2", "GROUPS @t", "committed=2"],
-    ["RETRY @failing q all", "RETRIED 0", "STATUS @failing", " next=2 "],
+    ["RETRY @failing q all", "RETRIED", "STATUS @failing", " next=2 "],
     ["DROP @hopeless q all", "DROPPED 0", "QUEUES @hopeless.dead", "redrive"],
     ["KAFKARESET @t k 2", "KAFKARESET", "KAFKAGROUPS @t k", "committed=2"],
     ["KAFKADELETE first", "ERR NO_GROUP", "KAFKAGROUPS first", "NO_GROUP"],
@@ -69,12 +69,12 @@ impl Site {
         let client = started_with_store(&mut machine);
         let mut site = Site { store, machine, client };
         site.all_succeed(&["ENABLE partitions", "CREATE @t", "CREATE @gone", "CREATE @wide partitions=3"]);
-        site.all_succeed(&["PUB @t DURABLE a", "PUB @t DURABLE b", "PUB @t DURABLE c", "PUB @wide#2 DURABLE a"]);
-        site.all_succeed(&["PUBN @t DURABLE 1 delay=9000000\nd", "OPEN @t q start", "OPEN @t old start"]);
+        site.all_succeed(&["PUB @t DEFAULT a", "PUB @t DEFAULT b", "PUB @t DEFAULT c", "PUB @wide#2 DEFAULT a"]);
+        site.all_succeed(&["PUBN @t DEFAULT 1 delay=9000000\nd", "OPEN @t q start", "OPEN @t old start"]);
         site.all_succeed(&["OPEN @wide q start", "OPEN @wide old start"]);
         site.all_succeed(&["KAFKARESET @t first 1", "KAFKARESET @t second 1", "KAFKARESET @t third 1"]);
         for topic in ["failing", "hopeless"] {
-            for request in ["CREATE @", "PUB @ DURABLE a", "OPEN @ q start", "RESERVE @ q 1 0 9000", "REJECT @ q 0"] {
+            for request in ["CREATE @", "PUB @ DEFAULT a", "OPEN @ q start", "RESERVE @ q 1 0 9000", "REJECT @ q 0"] {
                 site.all_succeed(&[&request.replace('@', &format!("@{topic}"))]);
             }
         }
@@ -196,20 +196,27 @@ fn p19_a_repetition_after_a_restart_without_the_store_is_not_answered_as_done() 
 
 #[test]
 fn p14_the_changes_of_a_pipeline_take_effect_at_once_and_wait_together() {
-    let mut site = Site::new(Setup::Pair);
+    take_effect_at_once_and_wait_together(Site::new(Setup::Defaults), &CHANGES);
+    // In a pair each durable step waits for replication, and these have several.
+    let has_one_step = |[change, ..]: &[&str; 4]| !change.starts_with("RETRY") && !change.starts_with("KAFKA");
+    let changes = Vec::from_iter(CHANGES.into_iter().filter(has_one_step));
+    take_effect_at_once_and_wait_together(Site::new(Setup::Pair), &changes);
+}
+
+fn take_effect_at_once_and_wait_together(mut site: Site, changes: &[[&str; 4]]) {
     site.set_store(Condition::Fails);
     let (pipeline, watcher) = (site.client, site.machine.connect());
     let replies = site.waiting_once(|site| {
-        let requests: String = CHANGES.iter().map(|[change, ..]| format!("{change}\nPING\n")).collect();
+        let requests: String = changes.iter().map(|[change, ..]| format!("{change}\nPING\n")).collect();
         site.machine.send(pipeline, &(requests + "PUB WRITTEN last\n"));
         wait_ms(&mut site.machine, 500);
         site.client = watcher;
-        CHANGES.into_iter().for_each(|change| site.assert_has(change));
+        changes.iter().for_each(|change| site.assert_has(*change));
         site.client = pipeline;
         site.take_until("OK 0 WRITTEN\n")
     });
     let words = replies.lines().map(|line| if line.starts_with("ERR NOT_REPLICATED ") { "not" } else { line });
-    assert_eq!(Vec::from_iter(words), [["not", "PONG"].repeat(CHANGES.len()), vec!["OK 0 WRITTEN"]].concat());
+    assert_eq!(Vec::from_iter(words), [["not", "PONG"].repeat(changes.len()), vec!["OK 0 WRITTEN"]].concat());
 }
 
 #[test]

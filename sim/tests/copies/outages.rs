@@ -50,7 +50,7 @@ fn p22_a_publish_behind_a_waiting_batch_is_answered_after_its_own_wait() {
     machine.send_bytes(producer, &produce("a"));
     machine.send(client, "PUB REPLICATED b\n");
     (0..11 * TICKS_PER_SECOND).for_each(|_| tick(&mut machine, 0));
-    assert_eq!(machine.take_replies(client).unwrap(), "OK 1 DURABLE\n");
+    assert!(machine.take_replies(client).unwrap().starts_with("ERR NOT_REPLICATED "));
     assert_eq!(codes(&mut machine, producer), [0; 0]);
 
     // A stop does not wait for the producer's timeout.

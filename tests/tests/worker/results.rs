@@ -164,7 +164,7 @@ fn p21_a_job_waits_while_the_topic_of_its_results_is_full() {
 #[test]
 fn p16_a_job_whose_results_are_a_duplicate_is_confirmed() {
     let shop = shop_with_results(&[]);
-    shop.publish(&["a", "b"]);
+    shop.publish(&["a", "a"]);
     let working = Working::with_results(shop.worker("send"), |job| Ok(result_of(&job, Transaction::with_text_id("x"))));
     shop.wait_for_confirmed("send", 2);
     assert_eq!(working.stop(), []);

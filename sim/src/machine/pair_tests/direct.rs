@@ -70,7 +70,7 @@ fn p18_every_kind_of_durable_reply_goes_on_without_the_store_and_survives_the_pr
 #[test]
 fn p18_without_standby_and_store_nothing_is_called_durable_or_delivered_until_the_primary_serves_alone() {
     let mut site = Site::direct(direct());
-    assert!(site.ask(0, "SERVEALONE\n").starts_with("ERR BAD_REQUEST the primary can replicate"));
+    assert!(site.ask(0, "SERVEALONE\n").starts_with("ERR BAD_REQUEST the broker can replicate"));
     site.set_store(Condition::Hangs);
     site.wire.is_cut = true;
     assert!(site.ask(0, "PUB DURABLE stored\n").starts_with("ERR NOT_REPLICATED "));

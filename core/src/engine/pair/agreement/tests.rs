@@ -57,7 +57,7 @@ fn a_successor_holds_each_value_that_keeps_more_and_no_other() {
         ("kafka-group-expiry", 0, 5),
         ("transactional-id-expiry", 9, 5),
         ("max-producers", 9, 5),
-        ("xadd-level", 1, 0),
+        ("replicate", 0, 1),
     ] {
         let (safer, weaker) = (with(&[(name, safer)]), with(&[(name, weaker)]));
         let holding = successor(&first(&safer), &weaker);
