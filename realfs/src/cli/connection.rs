@@ -1,7 +1,8 @@
 //! The arguments that say which broker a verb talks to, and who asks.
 
+use super::exec_environment::{PASSWORD, is_in_command};
 use super::failure::Failure;
-use super::{exec, pair, values};
+use super::{pair, values};
 use crate::server::one_line;
 use crate::text;
 use clap::builder::BoolishValueParser;
@@ -158,9 +159,6 @@ pub(crate) struct Security {
     login: OnceLock<Login>,
 }
 
-/// An argument would show the password in the list of processes.
-pub(super) const PASSWORD: &str = "PLIMSOLL_PASSWORD";
-
 impl Security {
     /// The options together with what these arguments say.
     pub(crate) fn complete(&self, options: Options) -> Result<Options, Failure> {
@@ -177,7 +175,7 @@ impl Security {
                 (Some(path), _) => first_line(path)?,
                 (None, Ok(password)) => password,
                 // Such a command runs in the background, where a question on the terminal would stop it for good.
-                (None, Err(_)) if exec::is_in_command() => {
+                (None, Err(_)) if is_in_command() => {
                     let advice = format!("a command of --exec does not get {PASSWORD}, so use --password-file");
                     return Err(Failure::Usage(format!("no password of {user}: {advice}")));
                 }

@@ -7,7 +7,7 @@ pub(super) mod watchdog;
 
 pub(crate) use task::Task;
 
-use super::connection::PASSWORD;
+use super::exec_environment::{MARK_PREFIX, PASSWORD};
 use super::failure::{Failure, complain};
 use super::signals::StopRequests;
 use family::Family;
@@ -34,7 +34,6 @@ const GRACE: Duration = Duration::from_secs(10);
 const TICK: Duration = Duration::from_millis(100);
 /// Linux reads so much of a `#!` line.
 const SHEBANG_BYTES_MAX: u64 = 256;
-const MARK_PREFIX: &str = "PLIMSOLL_RUN_";
 
 /// A shell command, and the signals that ask to stop running it.
 pub(crate) struct Runner {
@@ -166,11 +165,6 @@ impl Runner {
             }
         }
     }
-}
-
-/// Whether a [`Runner`] has started this process, or one of its ancestors.
-pub(crate) fn is_in_command() -> bool {
-    std::env::vars_os().any(|(name, _)| name.as_encoded_bytes().starts_with(MARK_PREFIX.as_bytes()))
 }
 
 /// Programs pass their environment on, and print it in crash reports.

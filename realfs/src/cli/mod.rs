@@ -12,6 +12,7 @@ mod doctor;
 mod dump;
 mod environment;
 mod exec;
+mod exec_environment;
 mod export;
 mod failure;
 mod find;

@@ -3,7 +3,6 @@
 //! and the last one comes alone.
 
 use super::{durability, offsets};
-use crate::clients::ALL_REDIS;
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
@@ -147,7 +146,7 @@ pub(super) fn count_deliveries(
         let durable_limit = delivery_limit(history, job, disk, Layer::Platter);
         // A release that was sent after the request can have taken this delivery back.
         let (count, released) = if before.released > sent.moment { (count - 1, before.released) } else { (count, 0) };
-        let had_name = before.had_name || ALL_REDIS.contains(&sent.client);
+        let had_name = before.had_name || history.clients_without_own_lease.contains(&sent.client);
         let deliveries = Deliveries { replies: before.replies + 1, count, answered, durable_limit, released, had_name };
         history.logs[log].deliveries.insert((queue, offset), deliveries);
     }

@@ -52,6 +52,7 @@ fn bytes_of_deletions(disk: &SimDisk) -> u64 {
 impl World {
     pub(super) fn age(&mut self) -> Flow {
         self.note(format_args!("weeks begin to pass"));
+        self.lower_levels();
         self.stop()?;
         self.machine.config.kafka_group_expiry_ms = 2 * DAY_MS;
         // Caches and active segments may grow up to their limits, so these are small. Kafka's groups don't count for

@@ -11,6 +11,7 @@ const BALLAST_BYTES: u64 = 24 << 10;
 impl World {
     /// What waits for all clients together is within their share, however many of them don't read.
     pub(super) fn readers_stall(&mut self) -> Flow {
+        self.lower_levels();
         let operator = self.machine.connect();
         self.create_own_topic(operator)?;
         self.machine.config.memory_bytes = MEMORY_BYTES;

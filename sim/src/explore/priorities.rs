@@ -117,14 +117,23 @@ impl World {
             "fail" => (format!("ABORT @{topic} q {position} {DELAY_MS}"), "ABORTED", DELAY_MS),
             _ => {
                 self.command(worker, &format!("REJECT @{topic} q {position}"))?;
-                // A retry sees the dead letter only when that is replicated.
-                self.until_quiet(None)?;
+                self.await_dead_letter()?;
                 (format!("RETRY @{topic} q all"), "RETRIED 1", 0)
             }
         };
         if self.command(worker, &request)?.starts_with(reply) {
             self.until_quiet(None)?;
             jobs.insert(value, self.ready_after(delay_ms));
+        }
+        Ok(())
+    }
+
+    /// A retry sees a dead letter only when that is replicated, which a rejection does not wait for.
+    fn await_dead_letter(&mut self) -> Flow {
+        self.until_quiet(None)?;
+        if self.history.replicates_by_default {
+            self.wait(self.machine.config.store_interval_ms + MARGIN_MS)?;
+            self.until_quiet(None)?;
         }
         Ok(())
     }

@@ -10,6 +10,7 @@ use plimsoll_core::engine::format::names::escape;
 
 impl World {
     pub(super) fn review(&mut self) -> Flow {
+        self.lower_levels();
         let operator = self.machine.connect();
         for log in self.history.live_logs() {
             self.marks_and_times_are_right(operator, log)?;
@@ -26,9 +27,17 @@ impl World {
         self.review_schedules()
     }
 
-    /// The topic `own` keeps everything, shows what is durable, and the history does not know it.
+    /// A script counts on the moment of each reply and delivery, which slow copies would shift.
+    pub(super) fn lower_levels(&mut self) {
+        if std::mem::take(&mut self.history.replicates_by_default) {
+            self.machine.lower_levels();
+            self.machine.reconfigure();
+        }
+    }
+
+    /// The topic `own` keeps everything, and the history does not know it.
     pub(super) fn create_own_topic(&mut self, operator: ConnectionId) -> Flow {
-        self.must_answer("P3", operator, "CREATE @own retain-ms=0 compact=no visible=durable", "CREATED")
+        self.must_answer("P3", operator, "CREATE @own retain-ms=0 compact=no", "CREATED")
     }
 
     /// The reply has to begin so.

@@ -203,9 +203,13 @@ impl Machine {
     /// The same with `--default-level durable --visible durable`, for tests of what only the primary has.
     #[must_use]
     pub fn with_lowered_levels(mut self) -> Machine {
+        self.lower_levels();
+        self
+    }
+
+    pub(crate) fn lower_levels(&mut self) {
         self.config.defaults_to_safest = false;
         self.config.topic_defaults.set(Setting::Visible, Some(0));
-        self
     }
 
     pub(crate) fn with_config(config: Config, needed: Needed, directories: usize, options: &Options) -> Machine {

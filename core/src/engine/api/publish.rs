@@ -2,9 +2,9 @@
 
 use super::{Body, Level};
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::format::fingerprint::{self, Fingerprint};
+use crate::engine::format::fingerprint;
 use crate::engine::format::job::{self, Due};
-use crate::engine::format::message::{Batch, Head, Message, Nulls};
+use crate::engine::format::message::{Batch, Fingerprint, Head, Message, Nulls};
 use alloc::borrow::Cow;
 use alloc::rc::Rc;
 use alloc::vec::Vec;

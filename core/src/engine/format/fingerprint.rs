@@ -1,12 +1,8 @@
 //! The fingerprint of a publish with a text as its id. It tells a repeated publish from another one with that id (P16).
 
-use super::message::Message;
+use super::message::{Fingerprint, Message};
 use core::hash::Hasher;
-use core::num::NonZeroU32;
 use siphasher::sip::SipHasher24;
-
-/// A hash of keys and values. Headers and times are left out, because a client that repeats a publish may renew them.
-pub type Fingerprint = NonZeroU32;
 
 pub(crate) fn of<'a>(messages: impl Iterator<Item = Message<'a>>) -> Fingerprint {
     let mut hasher = SipHasher24::new();

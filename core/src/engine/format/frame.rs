@@ -6,11 +6,10 @@
 //! smuggled frame). A segment that was copied from another log is recognised too.
 
 use crate::engine::format::batch_head::BatchHead;
-use crate::engine::format::fingerprint::Fingerprint;
 use crate::engine::format::gaps::Gaps;
 use crate::engine::format::kind::HAS_PRODUCER;
 pub use crate::engine::format::kind::{Kind, PREFIX_BYTES};
-use crate::engine::format::message::{self, Message};
+use crate::engine::format::message::{self, Fingerprint, Message};
 use alloc::vec::Vec;
 use core::fmt;
 use core::hash::Hasher;

@@ -2,7 +2,6 @@
 //! frame.
 
 use crate::engine::format::batch_head::{self, BatchHead, flag};
-use crate::engine::format::fingerprint::Fingerprint;
 use crate::engine::format::gaps::{self, Gaps};
 use crate::engine::format::job::{self, Due};
 use crate::engine::format::kafka_record::Record;
@@ -18,6 +17,9 @@ const SENT: u8 = 1;
 const NULL: u8 = 2;
 /// The tag of the field with the text of the message's id. It needs the feature `id-texts`.
 const ID_TEXT: u8 = 3;
+/// A hash of keys and values. Headers and times are left out, because a client that repeats a publish may renew them.
+pub type Fingerprint = core::num::NonZeroU32;
+
 /// The tag of the field with the [`Fingerprint`] of a publish. It needs the feature `id-fingerprints`.
 const FINGERPRINT: u8 = 4;
 /// The longest text of an id that a message keeps.

@@ -5,8 +5,8 @@
 //! - the time of the newest message of each closed segment, for retention;
 //! - the open and the aborted transactions, if the directory has had any.
 
-use crate::engine::format::fingerprint::Fingerprint;
 use crate::engine::format::frame::LogId;
+use crate::engine::format::message::Fingerprint;
 use crate::engine::format::transaction_index::TransactionIndex;
 use alloc::vec::Vec;
 use core::ops::Range;

@@ -151,7 +151,9 @@ pub(crate) async fn start(
     let mut logs =
         restore_all(&io, &config, &storage, &room, findings, format).await.map_err(|error| halt(error, "recovery"))?;
     if storage.records_topics.get() {
-        known.add_missing(&io, &logs).await.map_err(|error| halt(error, "recovery"))?;
+        let is_first = |it: &&StartedLog| matches!(&it.role, LogRole::Topic { toml, .. } if toml.index() == 0);
+        let dirs = logs.iter().filter(is_first).map(|it| String::from(it.log.dir())).collect();
+        known.add_missing(&io, dirs).await.map_err(|error| halt(error, "recovery"))?;
     }
     skip_used_sequences(&mut logs);
     let is_new = logs.is_empty() && quarantined.is_empty();

@@ -8,7 +8,6 @@ use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::known;
 use crate::engine::ordered::OrderedSet;
 use crate::engine::recovery::inspect::{DirectoryInspection, LogInspection, MISSING_LOG};
-use crate::engine::recovery::start::{LogRole, StartedLog};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -55,22 +54,16 @@ impl KnownTopics {
         known::remove(io, &self.leaving).await
     }
 
-    /// Records the topics that an earlier version, a crash or a full disk has left out. They must have been forced.
-    pub(super) async fn add_missing(&self, io: &Io, logs: &[StartedLog]) -> Result<(), StorageError> {
+    /// Records the topics that an earlier version, a crash or a full disk has left out. `dirs`: those of all first
+    /// partitions, which must have been forced.
+    pub(super) async fn add_missing(&self, io: &Io, mut dirs: Vec<String>) -> Result<(), StorageError> {
         if !self.exists {
             if let Err(error) = io.make_dir(layout::KNOWN).await {
                 return StorageError::full_or_halt(error).unless_full();
             }
             io.force_dir(layout::TOPICS).await.map_err(StorageError::Halt)?;
         }
-        let mut dirs = Vec::new();
-        for StartedLog { log, role, .. } in logs {
-            let dir = String::from(log.dir());
-            let is_first = matches!(role, LogRole::Topic { toml, .. } if toml.index() == 0);
-            if is_first && layout::is_of_topic(&dir) && !self.listed.contains(&dir) {
-                dirs.push(dir);
-            }
-        }
+        dirs.retain(|dir| layout::is_of_topic(dir) && !self.listed.contains(dir));
         known::add(io, &dirs).await
     }
 }

@@ -33,7 +33,7 @@ commands! {
     /// Accepts the settings in which the machines of a pair differ.
     AcceptSettings verb "ACCEPTSETTINGS", needs Manage;
 
-    /// Lets a primary with direct replication answer without it, until it can replicate again.
+    /// Lets a broker with too few copies answer without them, until it can replicate again.
     ServeAlone verb "SERVEALONE", needs Manage;
 
     /// A standby has its primary run these bytes, with the client's rights. The result is empty if no response came.

@@ -410,7 +410,8 @@ impl Queue {
         taken: &[TakenMessage],
         mut read: ReadMessages,
     ) -> bool {
-        let kept = Queue::kept_lease(&op.caller, request.lease_ms);
+        // A restart ends the session in which a member of a share group could acknowledge, so it keeps no lease.
+        let kept = Queue::kept_lease(&op.caller, request.lease_ms).filter(|_| request.share_bytes_max.is_none());
         let delivery = Delivery { kept, ..Delivery::new(cx.now(), read.offsets.len() as u32) };
         read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, request.lease_ms));
         self.count_towards_rate(read.offsets.len(), cx.now());
