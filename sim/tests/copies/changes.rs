@@ -378,7 +378,7 @@ fn p19_the_changes_of_kafka_get_an_error_that_clients_repeat_and_other_errors_st
         assert_eq!(error_codes(&response), *codes, "{name}: {response}");
     }
     let response = call(&mut site.machine, "DeleteTopics", &changes[0].1);
-    assert!(response.list("topics")[0].text("message").contains("a takeover can undo it"), "{response}");
+    assert!(response.list("topics")[0].text("message").contains("a takeover or a lost disk can undo it"), "{response}");
     let checked = call(&mut site.machine, "AlterConfigs", &json!({"resources": resources, "checks": 1}));
     assert_eq!(error_codes(&checked), [0; 2]);
     site.bring_store_back();

@@ -81,7 +81,8 @@ fn p18_without_standby_and_store_nothing_is_called_durable_or_delivered_until_th
 
     assert_eq!(site.ask(0, "SERVEALONE\n"), "FORCED DURABLE\n");
     assert_eq!(site.ask(0, "PUB DURABLE alone\n"), "OK 3 DURABLE\n");
-    assert_eq!(site.ask(0, "PUB REPLICATED true\n"), "OK 4 DURABLE\n");
+    assert!(site.ask(0, "PUB REPLICATED refused\n").starts_with("ERR NO_COPIES "));
+    assert_eq!(site.ask(0, "PUB DEFAULT lowered\n"), "OK 4 DURABLE\n");
     assert!(site.ask(0, "READ 0 9\n").ends_with("END 5\n"));
     site.kill(0);
     site.set_store(Condition::Works);
