@@ -4,14 +4,10 @@
 # nothing is damaged, and a start fails: Halted("topic orders: missing-segment")
 plan, lost-disk: yes
 plan, an object store: yes
-plan, actions: 200
-plan, ballast bytes: 8192
 plan, a clock from before 2026: yes
 plan, topics: 2
 plan, topic 1, compact max lag ms: 500
 plan, topic 1, visible when replicated: yes
-plan, topic 1, luck with the store: 24
-beginning, in a hurry: yes
 action 85, request: publish
 action 85, client: kafka-1
 action 85, key: 21
@@ -48,7 +44,6 @@ action 137, key: foobar
 action 137, bytes: 30
 action 137, replicated: yes
 action 138, request: delete a topic
-action 138, client: redis-1
 action 141, incident: copy ahead
 action 163, request: publish
 action 163, client: kafka-1

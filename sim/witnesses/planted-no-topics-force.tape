@@ -6,4 +6,4 @@ plan, topic 0, partitions: 3
 beginning, start 1, interrupted: Some(IoError)
 beginning, start 1, at a tender spot: yes
 beginning, start 1, spot: (ForceDir, topics)
-beginning, start 1, after so many: 1
+beginning, start 1, after so many: 2

@@ -1,7 +1,8 @@
 # plimsoll-sim tape 2
 # mutant planted-past-lowered-limit-hides-lone-job
-# P15 after step 26
+# P15 after step 28
 # the queue shared of orders makes delivery 2 of offset 8, the last one, together with other jobs
+plan, directories: 2
 plan, fetch bytes: 300
 plan, topics: 2
 plan, topic 1, record rule: Some(LogAppendTime)
@@ -24,6 +25,7 @@ action 59, request: transact
 action 59, messages: 4
 action 59, bytes #2: 30
 action 59, bytes #3: 200
+action 59, pause: Milliseconds(4)
 action 60, request: set a record rule
 action 60, topic: 1
 action 60, pause: Effects(2)

@@ -2,12 +2,13 @@
 # mutant planted-past-tight-start-forgets-merge
 # P5 after step 108
 # a reply says that Committed(Assigned) = {17} of orders is DURABLE, and the primary lacks it
+plan, io-error: yes
 plan, ballast bytes: 8192
 action 25, incident: an end on a full disk
 action 46, incident: set the clock
 action 46, by ms: -100
 action 132, request: transact in Kafka
-action 132, producer: gives up
+action 132, producer: restarts
 action 132, timeout ms: 50
 action 141, incident: an end on a full disk
 action 141, step #2: offset
@@ -38,7 +39,7 @@ action 159, request: consume in order
 action 159, pause: Milliseconds(4)
 action 160, request: consume in order
 action 160, pause: Milliseconds(4)
-action 161, request: consume in order
+action 161, request: read
 action 161, pause: Milliseconds(4)
 action 162, request: consume in order
 action 163, request: consume in order
