@@ -229,8 +229,14 @@ impl World {
 
     fn primary_is_cut_off(&mut self) -> Flow {
         self.partner().wire.is_cut = true;
-        self.serve_without_store()?;
-        if self.dice.percent_aside("it serves alone", 40) {
+        let serves_alone = self.dice.percent_aside("it serves alone", 40);
+        // Then the first message that the successor lacks was answered.
+        if serves_alone && self.dice.percent_aside("nobody publishes before", 50) {
+            self.lose_store();
+        } else {
+            self.serve_without_store()?;
+        }
+        if serves_alone {
             self.serve_alone()?;
         }
         self.standby_takes_over(QUICK_MS)
@@ -242,12 +248,16 @@ impl World {
     }
 
     fn serve_without_store(&mut self) -> Flow {
+        self.lose_store();
+        self.publish_durably()?;
+        self.clients_act_in_scope("alone")
+    }
+
+    fn lose_store(&mut self) {
         let condition = self.dice.pick("the store", &[Condition::Hangs, Condition::Fails]);
         self.machine.set_condition(self.machine.store_id(), condition);
         (self.process.is_hindered, self.history.process.has_missed_store) = (true, true);
         self.strike(Hazard::BrokenCopy, format_args!("the primary does not reach the store"));
-        self.publish_durably()?;
-        self.clients_act_in_scope("alone")
     }
 
     fn clients_act_in_scope(&mut self, name: &str) -> Flow {
