@@ -3,7 +3,7 @@
 use crate::durability::{bytes, publish_until_killed};
 use crate::rig::{Run, compare, events};
 use plimsoll_client::Level;
-use plimsoll_tests::broker::{Broker, binary, injecting_binary, serve};
+use plimsoll_tests::broker::{Broker, Connection, binary, injecting_binary, serve};
 use plimsoll_tests::mount::Image;
 use plimsoll_tests::takeovers::under_load;
 use std::collections::BTreeMap;
@@ -74,6 +74,7 @@ pub(crate) fn one_of_two(run: &Run) -> String {
     drop(first);
     let broker = start(run, &data, &[&copy]);
     broker.wait_for_line("SERVING_FROM_COPY");
+    assert_eq!(Connection::open(broker.address()).ask("SERVEALONE"), "FORCED DURABLE");
     let found = found(run, broker, &acknowledged);
     format!("the broker ends with code {}; at least {ANSWERED} answered REPLICATED: {found}", code.unwrap_or(-1))
 }

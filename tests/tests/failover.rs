@@ -256,7 +256,7 @@ fn a_broker_that_has_lost_its_store_is_left_when_another_one_serves() {
     fs::rename(&near, &far).unwrap();
     fs::write(&near, "no way to the store").unwrap();
     old.go_on();
-    publish(&old, &["only here"]);
+    publish(&old, &["--level", "durable", "only here"]);
     wait_until("it says so", || Connection::open(old.address()).ask("HELLO").ends_with(" store=detached"));
     let mut client = Client::connect(&both, Options::default()).unwrap();
     assert_eq!(client.current_address(), old.address());

@@ -55,10 +55,12 @@ impl Site {
         let all: Vec<Vec<u8>> = (0..MESSAGES).map(|number| format!("{number:0100}").into()).collect();
         assert_eq!(broker.read_all(Some("orders")), all);
         assert!(broker.stop().success());
-        let other = match self.copy.contains("://") {
+        let mut other = match self.copy.contains("://") {
             true => serve(injecting_binary(), &self.scratch.path().join("c"), &["--from", &self.copy]),
             false => serve(injecting_binary(), Path::new(&self.copy), &[]),
         };
+        // It is another machine, which has no note of this one's mounts.
+        other.env("XDG_STATE_HOME", self.scratch.path().join("state of the other"));
         assert_eq!(Broker::spawn(other).read_all(Some("orders")), all);
     }
 
@@ -197,7 +199,10 @@ fn p20_a_directory_that_was_repaired_alone_still_heals_its_copy() {
         flip(dir, position);
     }
     assert!(site.repair(&["--in-place"]).1.contains("Lost: 1 message"));
-    site.both_have_everything(Broker::spawn(site.command(&[])));
+    let broker = Broker::spawn(site.command(&[]));
+    broker.wait_for_line("COPY_LEFT_OUT ");
+    assert_eq!(Connection::open(broker.address()).ask("SERVEALONE"), "FORCED DURABLE");
+    site.both_have_everything(broker);
 }
 
 #[test]

@@ -159,14 +159,15 @@ fn p19_the_standby_takes_over_after_a_failed_force_before_a_close() {
     let store = format!("file://{}", scratch.path().join("store").display());
     fs::create_dir(scratch.path().join("store")).unwrap();
     let launch = |name: &str| {
-        let args = ["--pair", &store, "--pair-listen", "127.0.0.1:0", "--listen", &lasting_address()];
+        let args =
+            ["--pair", &store, "--replicate=store", "--pair-listen", "127.0.0.1:0", "--listen", &lasting_address()];
         Broker::launch(hasty(&scratch.path().join(name), "fail idle-force 1 of first/topics/orders/", &args), None)
     };
     let mut first = launch("first");
     first.wait_until_ready();
     let mut second = launch("second");
     first.wait_for_line("PAIR_READY");
-    assert!(Connection::open(first.address()).ask("PUB @orders REPLICATED one").ends_with(" REPLICATED"));
+    assert_eq!(Connection::open(first.address()).ask("PUB @orders REPLICATED one"), "OK 0 REPLICATED");
     assert_eq!(first.wait().code(), Some(4));
     second.wait_until_ready();
     assert_eq!(second.read_all(Some("orders")), [b"one"]);

@@ -48,11 +48,25 @@ fn a_kept_heal_that_was_interrupted_is_finished_without_the_copies() {
 #[test]
 fn each_kept_copy_is_whole_alone() {
     for (setups, current) in
-        [(&[Setup::Copies][..], 3), (&[Setup::LeftBehind], 2), (&[Setup::Store, Setup::TakenOver, Setup::Pair], 1)]
+        [(&[Setup::Copies][..], 3), (&[Setup::LeftBehind], 2), (&[Setup::Store, Setup::TakenOver], 1)]
     {
         for kept in kept(setups) {
             DISKS[..current].iter().for_each(|data| kept.is_whole_alone(data));
         }
+    }
+}
+
+#[test]
+fn the_primary_of_a_kept_pair_is_whole_when_it_has_left_the_pair() {
+    for kept in kept(&[Setup::Pair]) {
+        let data = kept.root.path().join(DISKS[0]);
+        kept.succeeds(&["verify".as_ref(), &data]);
+        let broker = Broker::spawn(kept.serve(DISKS[0], &[]));
+        let left_out = broker.wait_for_line("COPY_LEFT_OUT directory=file://");
+        let (_, command) = left_out.rsplit_once("plimsoll ").expect("it ends with a command");
+        kept.succeeds(&Vec::from_iter(command.split(' ').map(Path::new)));
+        assert!(broker.stop().success());
+        kept.is_whole_alone(DISKS[0]);
     }
 }
 
@@ -100,7 +114,10 @@ fn the_owner_of_a_kept_store_gets_a_standby_and_hands_over() {
 
 #[test]
 fn a_standby_of_a_pair_takes_over_from_a_kept_store() {
-    kept(&[Setup::Store, Setup::TakenOver, Setup::Pair]).iter().for_each(|kept| kept.is_taken_over_by("other"));
+    // With direct replication the standby has the last messages. The test of the kept standby covers that.
+    let has_all_in_store = |kept: &&Kept| !kept.root.path().join(DISKS[1]).join("relay").exists();
+    let all = kept(&[Setup::Store, Setup::TakenOver, Setup::Pair]);
+    all.iter().filter(has_all_in_store).for_each(|kept| kept.is_taken_over_by("other"));
 }
 
 #[test]

@@ -201,13 +201,15 @@ fn p19_a_directory_without_its_store_draws_no_clients_until_that_is_given_up() {
     let readiness = || request(&page, "GET /readyz", &[], "").0;
     assert_eq!(readiness(), 503);
     assert!(matches!(add(), Value::Line(error) if error.contains("plimsoll copy forget")));
-    assert_eq!([produce(&alone, -1), produce(&alone, 1)], [NOT_ENOUGH_REPLICAS, 0]);
+    assert_eq!([produce(&alone, -1), produce(&alone, 1)], [NOT_ENOUGH_REPLICAS; 2]);
     assert!(Connection::open(alone.address()).ask("HELLO").ends_with("store=detached"));
-    publish(&alone, &["one"]);
-    assert_eq!(values(&alone), ["by Kafka", "one"]);
+    assert_eq!(run(alone.address(), &["pub", "--level", "durable", "one"], b"").0, 1);
 
-    let (code, _, warning) = run("", &["copy", "forget", &site.store(), "--data", data.to_str().unwrap()], b"");
-    assert!(code == 0 && warning.contains("the other machine"), "{code}: {warning}");
+    let forget = ["copy", "forget", &site.store(), "--data", data.to_str().unwrap()];
+    let (code, _, error) = run("", &forget, b"");
+    assert!(code == 1 && error.contains("--force"), "{code}: {error}");
+    let (code, _, error) = run("", &[&forget[..], &["--force"]].concat(), b"");
+    assert_eq!(code, 0, "{error}");
     let deadline = Instant::now() + PATIENCE;
     while readiness() != 200 {
         assert!(Instant::now() < deadline);

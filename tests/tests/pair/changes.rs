@@ -13,7 +13,7 @@ use std::thread;
 const COMMANDS: [&str; 6] = [
     "topic alter kept --retain-age 7d",
     "topic delete gone --yes",
-    "topic purge wide end",
+    "topic purge wide end --yes",
     "queue cancel q 0 1 2 --topic kept",
     "queue delete old --topic kept --yes",
     "seek g 0:1 1:1 --topic other",
@@ -124,7 +124,7 @@ fn p19_a_redrive_that_was_not_replicated_can_be_repeated_and_brings_no_job_back_
 
     site.s3.inject("PUT ", Fault::Refuse(403, "AccessDenied"), u64::MAX);
     let (code, said, error) = command(primary.address(), "queue redrive --topic jobs");
-    assert!(code == 7 && said.contains("UNKNOWN 1: sent, but not confirmed"), "{said}{error}");
+    assert!(code == 7 && error.contains(": NOT_REPLICATED "), "{code}: {said}{error}");
     let lines = primary.lines().len();
     site.s3.heal();
     primary.wait_for_line_after(lines, COMPLETE);

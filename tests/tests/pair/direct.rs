@@ -30,7 +30,7 @@ fn p18_what_default_clients_were_answered_without_the_store_survives_a_kill() {
     old.wait_for_line("PAIR_PROMISE state=without-store");
     let (status, _, body) =
         request(&site.pages[0], "POST /v1/topics/default/messages", &JSON, r#"{"value": "by HTTP"}"#);
-    assert!(status < 300 && body.contains("DURABLE"), "{status} {body}");
+    assert!(status < 300 && body.contains("REPLICATED"), "{status} {body}");
     assert!(add_to_stream(&site.addresses[0], "by Redis").contains("0-1"));
     assert_eq!(request(&site.pages[0], "GET /readyz", &[], "").0, 200);
     assert!(get(&site.pages[0], "/metrics").contains("plimsoll_pair_promise_covers_durable{state=\"without-store\""));

@@ -294,7 +294,8 @@ fn the_page_creates_fills_changes_and_deletes_a_topic() {
     for (name, value) in [("retain-age", "default"), ("retain-bytes", "1 GiB"), ("partitions", "3")] {
         click_on(&mut browser, &format!("[aria-label='Edit {name}']"));
         if name == "partitions" {
-            browser.wait_for_text("a tombstone no longer removes the old value");
+            browser.wait_for_text("a new message can overtake an older one with its key");
+            choose(&mut browser, "If that breaks compaction or order=key", "force it");
         }
         browser.fill("Value", value);
         browser.click("Save");

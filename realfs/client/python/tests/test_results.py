@@ -35,7 +35,7 @@ class Blocking(Case):
             "value": [5, None, ["a"], {"a": 1}],
             "key": [5, ["a"]],
             "topic": ["", b"a", ["a"], "@a"],
-            "level": [3, "safe", None],
+            "level": [3, "safe"],
             "sent_ms": [1.5, True, "1 key=x"],
         }
         for argument, cases in wrong.items():
