@@ -125,11 +125,19 @@ fn many_seeds_keep_p18_with_kafka() {
         "members ended by takeovers",
         "batches with too few copies",
         "batches repeated",
-        "consumers that had read what is lost",
-        "consumers whose offsets were used again",
         "records compacted",
     ];
     check_sample(Preset::KAFKA_WITH_COPIES, 100, &subjects.map(|subject| (subject, 1)));
+}
+
+/// Only an operator who lowers the default levels lets a consumer read what a takeover lacks, so few seeds get there.
+#[test]
+fn p18_a_consumer_learns_that_its_offsets_were_used_again() {
+    let tape = "# plimsoll-sim tape 2\nplan, copies: yes\naction 5, incident: takeover behind a reader\n";
+    let explored = explore::run(Decider::replaying(&Tape::parse(tape).unwrap()), Preset::ANY, None, false);
+    assert_eq!(explored.finished.verdict, Verdict::Clean);
+    assert!(explored.count("consumers that had read what is lost") > 0);
+    assert!(explored.count("consumers whose offsets were used again") > 0);
 }
 
 #[test]

@@ -44,9 +44,9 @@ pub(super) const STORIES: [(Planted, Story); 21] = [
 
 #[test]
 fn every_story_ends_well_only_without_its_bug() {
-    for (bug, story) in STORIES {
-        assert_eq!((story(None), story(Some(bug))), (true, false), "{bug:?}");
-    }
+    let ends = STORIES.map(|(bug, story)| (bug, story(None), story(Some(bug))));
+    let wrong = Vec::from_iter(ends.into_iter().filter(|(_, without_bug, with_bug)| !without_bug || *with_bug));
+    assert!(wrong.is_empty(), "{wrong:?}");
 }
 
 /// A broker with one copy, a message and a group. With one directory the copy is a store.
@@ -224,7 +224,7 @@ fn a_start_without_room_to_heal_forces_no_replaced_file(planted: Option<Planted>
 /// Only the third directory gets the transaction and the removal.
 fn a_takeover_keeps_a_transaction(planted: Option<Planted>, removal: &str) -> bool {
     let config = Config { planted, ballast_bytes: 0, copy_timeout_ms: 1 << 30, ..Config::default() };
-    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)).with_lowered_levels();
     assert!(starts(&mut machine));
     let client = machine.connect();
     machine.ask(client, "CREATE @t\n");

@@ -86,6 +86,13 @@ fn a_worker_goes_on_after_a_confirmation_that_was_not_replicated() {
         }
         site.s3.inject("PUT ", Fault::Refuse(403, "AccessDenied"), u64::MAX);
         std::fs::write(scratch.path().join("go"), "").unwrap();
+        // Without standby and store the primary delivers nothing, so the worker can't learn that the queue is empty.
+        // The store is back once the confirmation has had its --replicated-wait.
+        while !Connection::open(address).ask("QUEUES").contains(" confirmed=1 ") && !worker.is_finished() {
+            std::thread::sleep(std::time::Duration::from_millis(20));
+        }
+        std::thread::sleep(std::time::Duration::from_secs(6));
+        site.s3.heal();
         worker.join().unwrap()
     });
     assert!(code == 0 && said.contains("1 of unknown outcome"), "{code}: {said}{error}");
