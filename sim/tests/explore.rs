@@ -133,7 +133,7 @@ fn many_seeds_keep_p18_with_kafka() {
 /// Only an operator who lowers the default levels lets a consumer read what a takeover lacks, so few seeds get there.
 #[test]
 fn p18_a_consumer_learns_that_its_offsets_were_used_again() {
-    let tape = "# plimsoll-sim tape 2\nplan, copies: yes\naction 5, incident: takeover behind a reader\n";
+    let tape = "# plimsoll-sim tape 2\nplan, directories: 2\naction 5, incident: takeover behind a reader\n";
     let explored = explore::run(Decider::replaying(&Tape::parse(tape).unwrap()), Preset::ANY, None, false);
     assert_eq!(explored.finished.verdict, Verdict::Clean);
     assert!(explored.count("consumers that had read what is lost") > 0);
