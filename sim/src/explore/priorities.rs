@@ -56,7 +56,7 @@ impl World {
                 self.recover_fully()?;
                 worker = self.worker_of_whole_topics()?;
             }
-            if let Some(taken) = self.take_most_urgent(worker, &topic, &jobs)? {
+            if let Some(taken) = self.take_most_urgent(worker, &topic, &mut jobs)? {
                 self.finish_job(worker, &topic, taken, &mut jobs)?;
             }
         }
@@ -77,7 +77,7 @@ impl World {
         self.now_ns() + if delay_ms > 0 { (delay_ms + MARGIN_MS) * MILLIS } else { 0 }
     }
 
-    fn take_most_urgent(&mut self, worker: ConnectionId, topic: &str, jobs: &ReadyAtNs) -> Flow<Option<Taken>> {
+    fn take_most_urgent(&mut self, worker: ConnectionId, topic: &str, jobs: &mut ReadyAtNs) -> Flow<Option<Taken>> {
         let now_ns = self.now_ns();
         let most_urgent = jobs.iter().rfind(|(_, ready_ns)| **ready_ns <= now_ns).map(|(value, _)| value);
         let (reply, taken) = match self.dice.pick("protocol", &["line", "line", "redis"]) {
@@ -103,6 +103,8 @@ impl World {
         if taken.as_ref().is_some_and(|taken| taken.position[..1] != taken.value[..1]) {
             return fail(PROMISE, format!("a job has lost its priority: {reply:?}"));
         }
+        // COUNT holds for each stream, so jobs that become due together while the worker waits come in one reply.
+        jobs.retain(|value, _| !reply.contains(&format!("\r\n{value}\r\n")));
         Ok(taken)
     }
 
