@@ -7,6 +7,7 @@ use crate::history::log::LogEntry;
 use crate::promise::{Broken, Check, broken};
 use crate::stored::image::MessageContent;
 use plimsoll_core::engine::api::Level;
+use std::ops::Range;
 
 /// The header of a retry.
 const QUEUE_HEADER: &str = "plimsoll-queue";
@@ -24,7 +25,8 @@ pub(super) fn seen(
     };
     let retry_for = content.header(QUEUE_HEADER).and_then(Queue::named);
     if retry_for.is_some() {
-        enter(history, log, offset, LogEntry { message, retry_for, level: Level::Durable, durable: Moment::MAX })?;
+        let entry = LogEntry { message, retry_for, level: Level::Durable, durable: Moment::MAX, is_promised: false };
+        enter(history, log, offset, entry)?;
     } else {
         let batch = history.messages[message].batch;
         let Some(first) = offset.checked_sub((message - history.batches[batch].messages.start) as u64) else {
@@ -65,12 +67,21 @@ pub(super) fn placed(history: &mut History, number: usize, offset: u64, level: L
     }
     history.batches[number].offset = Some(offset);
     for (at, message) in (offset..).zip(batch.messages) {
-        enter(history, batch.log, at, LogEntry { message, retry_for: None, level, durable: Moment::MAX })?;
+        let entry = LogEntry { message, retry_for: None, level, durable: Moment::MAX, is_promised: false };
+        enter(history, batch.log, at, entry)?;
     }
     if history.logs[batch.log].index > 0 {
         history.acted(batch.log, Feature::Partitions);
     }
     Ok(())
+}
+
+/// A client was told that these messages have this level.
+pub(super) fn told(history: &mut History, log: usize, offsets: Range<u64>, level: Level) {
+    for (_, entry) in history.logs[log].entries.range_mut(offsets) {
+        entry.level = entry.level.max(level);
+        entry.is_promised |= level >= Level::Durable;
+    }
 }
 
 fn enter(history: &mut History, log: usize, offset: u64, new: LogEntry) -> Check {

@@ -38,7 +38,7 @@ pub(super) fn delivered(
             return broken(if is_altered { "P4" } else { wrong.promise }, wrong.what);
         }
         removal::may_be_there(history, log, *offset, sent.moment)?;
-        history.logs[log].entries.entry(*offset).and_modify(|entry| entry.level = entry.level.max(level));
+        offsets::told(history, log, *offset..*offset + 1, level);
         history.count("delivered");
         if let LogOp::Queue(queue, op) = op {
             queues::delivered(history, sent, *op, Job { log, queue: *queue, offset: *offset }, disk)?;

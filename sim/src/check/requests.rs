@@ -439,6 +439,7 @@ fn published(history: &mut History, disks: Disks<'_>, claim: DurabilityClaim, nu
         history.count("compressed batches");
     }
     offsets::placed(history, number, offset, claim.level)?;
+    offsets::told(history, claim.log, offset..offset + history.batches[number].messages.len() as u64, claim.level);
     let now = history.tick();
     let batch = &mut history.batches[number];
     batch.acknowledged.get_or_insert(now);

@@ -5,13 +5,13 @@ use crate::disk::SimDisk;
 use crate::history::History;
 use crate::promise::{Broken, broken};
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::effect::{Effect, FileId};
 use plimsoll_core::engine::format::set_aside::{self, OnlyHere};
 use plimsoll_core::engine::format::{layout, names};
 use std::collections::BTreeMap;
 
-/// The messages that were answered `DURABLE` or better: for the folder of each log, their numbers by offset.
+/// The messages that were answered `DURABLE` or better, or delivered: for the folder of each log, their numbers by
+/// offset.
 pub(crate) struct AnsweredMessages(BTreeMap<String, BTreeMap<u64, usize>>);
 
 impl AnsweredMessages {
@@ -22,7 +22,7 @@ impl AnsweredMessages {
             let mut messages = BTreeMap::new();
             for (offset, entry) in &history.logs[log].entries {
                 // After a kill, the old primary still finds the start that retention had written and not forced.
-                if entry.level >= Level::Durable && !was_removed_by_retention(history, log, *offset, old) {
+                if entry.is_promised && !was_removed_by_retention(history, log, *offset, old) {
                     messages.insert(*offset, entry.message);
                 }
             }

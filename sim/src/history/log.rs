@@ -75,6 +75,8 @@ pub(crate) struct LogEntry {
     pub(crate) level: Level,
     /// Since when it is known to be durable. `Moment::MAX`: it is not.
     pub(crate) durable: Moment,
+    /// A reply has called it durable, or a reader has got it. Otherwise only the checker has seen it on a disk.
+    pub(crate) is_promised: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
