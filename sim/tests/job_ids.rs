@@ -82,6 +82,23 @@ fn p16_a_text_id_stands_for_all_partitions_and_for_a_whole_batch_or_transaction(
 }
 
 #[test]
+fn p16_a_repeat_finds_its_text_id_after_the_topic_has_grown() {
+    let mut h = started(plain());
+    ask(&mut h, "CREATE @t\n");
+    let jobs = (0..8).map(|job| format!("PUBN @t DURABLE 1 id=job-{job} key=k{job}\nv\n"));
+    let (jobs, answers) = (String::from_iter(jobs), String::from_iter((0..8).map(|job| format!("OK {job} DURABLE\n"))));
+    assert_eq!(ask(&mut h, &jobs), answers);
+    for partitions in [3, 7] {
+        assert_eq!(ask(&mut h, &format!("ALTER @t partitions={partitions}\n")), "ALTERED t\n");
+        assert_eq!(ask(&mut h, &jobs), answers);
+        h.kill_and_restart(plain());
+    }
+    for partition in 1..7 {
+        assert!(ask(&mut h, &format!("STATUS @t#{partition}\n")).contains(" next=0 "));
+    }
+}
+
+#[test]
 fn p16_an_id_is_free_when_every_queue_has_cancelled_its_job() {
     for restarts in [false, true] {
         let mut h = with_queues(plain(), &["q", "r", "s"]);

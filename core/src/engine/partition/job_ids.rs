@@ -47,8 +47,22 @@ struct UnforcedCancellation {
 }
 
 impl Partitions {
-    /// Call this before a client's publish is looked up in the partition `target`. Fails if the topic has its id
-    /// for other content. Returns what to wait for if that job is being cancelled, perhaps by the client's last request.
+    /// The index of the partition in which the id of this publish is in use.
+    pub(super) fn partition_with_id(&mut self, topic: &str, publish: &Publish) -> Option<u32> {
+        let id = publish.id?;
+        for other in Vec::from_iter(self.of_topic(topic).map(Partition::id)) {
+            let partition = self.get_mut(other).expect("it is in the topic");
+            partition.free_cancelled_ids();
+            partition.expire_id(id);
+            if partition.log().known(publish).is_some() {
+                return Some(partition.index());
+            }
+        }
+        None
+    }
+
+    /// Call this before a client's publish is looked up in the partition `target`. Fails if the topic has its id for
+    /// other content. Returns what to wait for if that job is being cancelled, perhaps by the client's last request.
     pub(crate) fn check_text_id(
         &mut self,
         cx: &Context,

@@ -76,12 +76,6 @@ impl Partitions {
         }
     }
 
-    /// A repeated publish goes where its id is known, whichever priority it names now (P16).
-    pub(super) fn choose_by_priority(&self, topic: &str, priority: u32, publish: &Publish) -> String {
-        let first_attempt = self.of_topic(topic).find(|partition| partition.log().known(publish).is_some());
-        names::partition(topic, first_attempt.map_or(priority, Partition::index))
-    }
-
     /// Completes a change so that a topic has as many partitions as priorities. Fails if it can't have priorities.
     pub(crate) fn align_priorities(&self, name: &str, mut change: Change) -> Result<Change, RequestError> {
         let refused = |reason: String| Err(RequestError::new(Code::BadRequest, reason + "; nothing was changed"));
