@@ -109,7 +109,7 @@ excuses! {
     LostReason, "lost-reason", "Without room, a restart can also lose the reason that a worker gave for a failure.";
     /// The requests that were sent while there was no such room.
     UsedUpBallast, "used-up-ballast",
-        "When that is used up too, acknowledgements are refused, and a new group may not be stored";
+        "When that is used up too, acknowledgements are refused, and a new group or the note";
     /// The time limit of the requests that were open on a full disk.
     WaitForRoom, "wait-for-room", "Messages with an offset stay queued, and their replies wait.";
     /// The members of a group that a start reports as not restored.

@@ -104,6 +104,22 @@ fn p11_the_first_reserve_that_finds_the_disk_full_gets_its_queue() {
 }
 
 #[test]
+fn p15_a_queue_that_is_deleted_on_a_full_disk_is_not_created_again_after_a_restart() {
+    for ballast_bytes in [1 << 16, 0] {
+        let mut k = filled(Config { ballast_bytes, ..small() }, "");
+        k.expect("OPEN @t q start", "OPENED …");
+        fill_disk(&mut k);
+        k.expect("DELETE @t q", "DELETED …");
+        k.h.disk.set_capacity(None);
+        if ballast_bytes == 0 {
+            k.h.advance_ms(2000);
+        }
+        k.restart();
+        k.expect("ENABLE guarded-queues\nRESERVE @t q 1 0 9000", "…ERR NO_GROUP …it was deleted…");
+    }
+}
+
+#[test]
 fn p12_a_partition_that_has_lost_a_queue_of_its_topic_keeps_the_jobs() {
     for (request, reply) in [("RESERVE @t slow 99 0 9000", "…END 12"), ("DELETE @t slow", "…DELETED …")] {
         let mut k = Kafka::new(small());

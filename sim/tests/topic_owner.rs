@@ -36,6 +36,11 @@ fn without(disk: &NaiveDisk, gone: &str) -> NaiveDisk {
     rest
 }
 
+/// As if a crash had come before a queue was created in this partition, and so before it was recorded as known.
+fn before_queue_in(disk: &NaiveDisk, dir: &str) -> NaiveDisk {
+    without(&without(disk, &layout::queues(dir)), "topics/.known.tmp")
+}
+
 /// The `topic.toml` at this path as versions without the feature `partitions` have written it.
 fn legacy_toml(path: &str, file: &[u8]) -> String {
     use Setting::{CapacityBytes, Compact, OnFull, RetainBytes, RetainConsumed, RetainMs};
@@ -215,7 +220,7 @@ fn new_partitions_get_the_queues_and_groups_that_all_have() {
 fn an_interrupted_creation_of_a_queue_is_finished_where_it_was_to_begin() {
     let mut k = three();
     k.expect("ENABLE partitions\nOPEN @t q end retry-ms=123", "…OPENED…");
-    let mut k = Kafka::on(without(&k.h.disk, &layout::queues(DIRS[1])), plain());
+    let mut k = Kafka::on(before_queue_in(&k.h.disk, DIRS[1]), plain());
     k.expect("PUB @t#1 DURABLE new", "OK 1 DURABLE");
     k.expect("ENABLE partitions\nRESERVE @t q 9 0 1000", "…partition=1 | MSG 1 …new | END 1");
     k.expect("CONFIGURE @t#1 q", "…retry-ms=123…");
@@ -471,7 +476,7 @@ fn with_incomplete_queue() -> Kafka {
     let mut k = three();
     k.expect("ENABLE partitions\nOPEN @t q end", "… OPENED 1 new offsets=1,1,1");
     k.h.stop();
-    let disk = without(&without(&k.h.disk, &layout::queues(DIRS[1])), &layout::queues(DIRS[2]));
+    let disk = before_queue_in(&before_queue_in(&k.h.disk, DIRS[1]), DIRS[2]);
     let mut k = Kafka::on(disk, plain());
     (0..3).for_each(|index| k.expect(&format!("PUB @t#{index} DURABLE new"), "OK 1 DURABLE"));
     k
@@ -507,7 +512,7 @@ fn p15_a_pause_that_a_crash_has_left_without_its_queue_is_no_ordered_group() {
     let mut k = three();
     k.expect("ENABLE partitions\nOPEN @t q start\nPAUSE @t q", "… PAUSED q");
     k.h.stop();
-    let mut k = Kafka::on(without(&k.h.disk, &layout::queues(DIRS[2])), plain());
+    let mut k = Kafka::on(before_queue_in(&k.h.disk, DIRS[2]), plain());
     k.expect("GROUPS @t#2", "END 0");
     k.expect("ENABLE partitions\nOPEN @t q start\nRESUME @t q", "… offsets=0,0,0 | RESUMED q");
     k.expect("RESERVE @t#2 q 9 0 9000", "MSG 0 m2 | END 1");
@@ -599,6 +604,28 @@ fn p7_a_topic_that_has_vanished_is_damage_until_a_repair_gives_it_up() {
             let (rest, repair) = repaired(&others.h.disk, Options { in_place: true, ..Options::default() });
             assert_eq!(Vec::from_iter(repair.hurts.iter().map(|hurt| &hurt.file)), [dirs[0]]);
             Kafka::on(rest, plain()).expect("PUB DURABLE x", "OK 0 DURABLE");
+        }
+    }
+}
+
+#[test]
+fn p7_a_work_queue_that_has_vanished_is_damage_until_a_repair_begins_it_anew() {
+    let refusal = |mut disk: NaiveDisk| run_tool(Inspector::new(), &mut disk).unwrap().refusal();
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @u\nOPEN @u q start\nOPEN @u gone start\nDELETE @u gone\nPUB @u DURABLE job", "…OK 0 DURABLE");
+    k.expect("CREATE @v partitions=2\nENABLE partitions\nOPEN @v q start order=key\nPUB @v#1 DURABLE job", "…OK 0 …");
+    k.expect("CREATE @gone\nOPEN @gone q start\nDELETE @gone\nCREATE @gone", "…CREATED gone");
+    let upgraded = Kafka::on(without(&k.h.disk, "topics/.known.tmp"), plain());
+    for disk in [&k.h.disk, &upgraded.h.disk] {
+        assert_eq!(refusal(disk.clone()), None);
+        for (log, dir, order) in [("u", "topics/u/queues/q", "none"), ("v#1", "topics/v%231/queues/q", "key")] {
+            let rest = without(disk, dir);
+            assert_eq!(refusal(rest.clone()), Some(HaltKind::Corrupt), "{dir}");
+            let (rest, repair) = repaired(&rest, Options { in_place: true, ..Options::default() });
+            assert_eq!(Vec::from_iter(repair.hurts.iter().map(|hurt| &hurt.file)), [dir]);
+            let mut k = Kafka::on(rest, plain());
+            k.expect(&format!("CONFIGURE @{log} q"), &format!("CONFIGURED …order={order}…"));
+            k.expect(&format!("WORKER no-create\nRESERVE @{log} q 1 0 1000"), "…MSG 0 job | END 1");
         }
     }
 }

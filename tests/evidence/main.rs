@@ -81,7 +81,8 @@ cases! {
     control_length_only_flip: "negative control", "P7",
         "10 events; one bit of one event flipped", controls::length_only_and_a_flipped_bit;
     lost_disk_of_two: "lost disk", "P18",
-        "a directory on each of two disks; a producer with 64 messages in flight, REPLICATED; the first disk fails (`remount,abort`); a start without it; `copy alone`", copies::one_of_two;
+        "a directory on each of two disks; a producer with 64 messages in flight, REPLICATED; the first disk fails \
+         (`remount,abort`); a start without it; `copy alone`", copies::one_of_two;
     lost_disks_of_three: "lost disk", "P18",
         "the same with three disks: the third one fails, and 2,000 messages later SIGKILL; an empty disk takes its place; the first disk fails; a start without it", copies::two_of_three;
     copy_that_hangs: "lost disk", "P18",

@@ -337,7 +337,7 @@ fn lost_records(repair: &Repair) -> String {
 }
 
 fn is_missing_partition(hurt: &DamagedRange) -> bool {
-    hurt.topic.is_some() && hurt.reason == "missing-log"
+    hurt.topic.is_some() && hurt.reason == "missing-log" && !layout::is_queue(&hurt.file)
 }
 
 /// The topics that are known to lose messages, or operations of their work queues.

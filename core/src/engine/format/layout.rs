@@ -47,8 +47,8 @@ pub const SETTINGS: &str = "topics/.settings";
 pub(crate) const STREAMS: &str = "topics/.streams";
 /// The files that a staged heal renames. It is a leftover unless [`FORMAT`] names that heal.
 pub(crate) const STAGED_LIST: &str = "topics/.staged.tmp";
-/// Without copies: the directory with an empty file for each topic. Earlier versions would not keep it up to date, and
-/// its suffix makes them remove it.
+/// Without copies: the directory with an empty file for each topic and work queue. Earlier versions would not keep it
+/// up to date, and its suffix makes them remove it.
 pub const KNOWN: &str = "topics/.known.tmp";
 /// The commit log has the files of a topic of this name, which no topic can have.
 pub const COMMIT_LOG: &str = ".commit";
@@ -177,9 +177,23 @@ fn deletion_note_prefix(topic_id: &[u8; 16]) -> String {
     format!(".deleted-{:032x}-", u128::from_be_bytes(*topic_id))
 }
 
-/// The file that records the topic in this directory.
+/// The file that records the topic or work queue in this directory.
 pub(crate) fn known(dir: &str) -> String {
-    in_copy(KNOWN, dir)
+    let names = Vec::from_iter(dir.split('/'));
+    match names[..] {
+        [_, partition, "queues", queue] => format!("{KNOWN}/{}+{queue}", partition_key(partition)),
+        _ => in_copy(KNOWN, dir),
+    }
+}
+
+/// Stands for the folder of a partition in the record of a work queue. Both folders would be too long for a name.
+pub(crate) fn partition_key(folder: &str) -> String {
+    format!("{:016x}", siphasher::sip::SipHasher24::new().hash(folder.as_bytes()))
+}
+
+/// The [`partition_key`] and the folder of the work queue that this name in [`KNOWN`] records.
+pub(crate) fn parse_known_queue(name: &str) -> Option<(&str, &str)> {
+    name.split_once('+').filter(|(_, queue)| is_group_name(queue))
 }
 
 /// The temporary name of something that is being healed. Nothing else uses it.

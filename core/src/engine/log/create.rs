@@ -55,9 +55,9 @@ pub(crate) async fn create_with(
         forget_name(&io, &tmp).await?;
         remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;
     }
-    let is_recorded = parts.storage.records_topics.get()
-        && layout::is_of_topic(&dir)
-        && TopicToml::parse(toml.as_bytes()).is_ok_and(|toml| toml.index() == 0);
+    let is_first_partition =
+        layout::is_of_topic(&dir) && TopicToml::parse(toml.as_bytes()).is_ok_and(|toml| toml.index() == 0);
+    let is_recorded = parts.storage.records_topics.get() && (is_first_partition || layout::is_queue(&dir));
     if let Err(error) = fill(&io, &tmp, slot, toml, has_queues).await {
         if let StorageError::Full(_) = error {
             remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;

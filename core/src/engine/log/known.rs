@@ -1,10 +1,11 @@
-//! Records which topics a directory without copies has, so that one that vanishes is noticed (P7).
+//! Records which topics and work queues a directory without copies has, so that one that vanishes is noticed (P7).
 //!
 //! Each topic has an empty file in [`layout::KNOWN`], named like the folder of its partition 0. Its partitions tell of
-//! each other. Such a file is never there without its topic, whenever the power fails:
+//! each other. A work queue has one for each partition. Such a file is never there without its log, whenever the power
+//! fails:
 //!
-//! - It is created when the topic is finished and forced. After a crash in between, the next start adds it.
-//! - It is removed, and that is forced, before the topic loses its name. After a crash in between, the topic is still
+//! - It is created when the log is finished and forced. After a crash in between, the next start adds it.
+//! - It is removed, and that is forced, before the log loses its name. After a crash in between, the log is still
 //!   there, and the next start adds the file again.
 //!
 //! Removing it needs no space, and a full disk only postpones creating it until a later start (P11).
@@ -13,8 +14,9 @@ use crate::engine::effect::{Effect, IoErrorKind};
 use crate::engine::format::layout;
 use crate::engine::io::{Io, StorageError};
 use alloc::string::String;
+use alloc::vec::Vec;
 
-/// Records the topics in these directories, which must be finished and forced.
+/// Records the logs in these directories, which must be finished and forced.
 pub(crate) async fn add(io: &Io, dirs: &[String]) -> Result<(), StorageError> {
     let mut has_changed = false;
     for dir in dirs {
@@ -33,9 +35,14 @@ pub(crate) async fn add(io: &Io, dirs: &[String]) -> Result<(), StorageError> {
 
 /// Call this before the logs in these directories lose their names.
 pub(crate) async fn remove(io: &Io, dirs: &[String]) -> Result<(), StorageError> {
+    remove_files(io, dirs.iter().map(|dir| layout::known(dir)).collect()).await
+}
+
+/// The same with the paths of their files.
+pub(crate) async fn remove_files(io: &Io, paths: Vec<String>) -> Result<(), StorageError> {
     let mut has_changed = false;
-    for dir in dirs {
-        match io.call(Effect::Remove { path: layout::known(dir) }).await {
+    for path in paths {
+        match io.call(Effect::Remove { path }).await {
             Ok(_) => has_changed = true,
             Err(error) if error.kind == IoErrorKind::NotFound => {}
             Err(error) => return Err(StorageError::Halt(error)),

@@ -131,12 +131,14 @@ async fn link_file(io: &Io, path: &str, to: String) -> IoResult<()> {
 /// Writes the files that [`link`] has left out.
 pub(crate) async fn fill(io: &Io, snapshot: &LogSnapshot, given_up: &Cell<bool>) -> Result<(), SnapshotError> {
     let dir = &snapshot.dir;
+    let mut is_recorded = layout::is_queue(dir);
     if let Some(toml) = &snapshot.toml {
         put(io, &layout::log_toml(dir), toml.clone().into_bytes()).await?;
-        if TopicToml::parse(toml.as_bytes()).is_ok_and(|toml| toml.index() == 0) {
-            // So that `verify` and `restore` notice a topic that has vanished from the backup.
-            io.close(io.create(layout::in_snapshot(&layout::known(dir))).await?);
-        }
+        is_recorded = TopicToml::parse(toml.as_bytes()).is_ok_and(|toml| toml.index() == 0);
+    }
+    if is_recorded {
+        // So that `verify` and `restore` notice a log that has vanished from the backup.
+        io.close(io.create(layout::in_snapshot(&layout::known(dir))).await?);
     }
     put(io, &layout::watermark(dir), watermark::new_file(&snapshot.slot)).await?;
     for (group, committed) in &snapshot.groups {

@@ -12,7 +12,7 @@
 //! | before the files are renamed | the queue and the note | uses it |
 //! | later | the note | is refused |
 //!
-//! A full disk must not prevent a deletion (P11). The note is then in memory, until the file is next replaced.
+//! A full disk must not prevent a deletion (P11). If the ballast is used up, the note is stored once there is room.
 
 use super::log_set::LogSet;
 use super::{Partition, Partitions};

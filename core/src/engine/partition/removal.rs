@@ -3,7 +3,7 @@
 //! 1. It loses its name in memory. From now on requests for it are refused.
 //! 2. What was accepted before is finished and answered.
 //! 3. When nothing works on it any more, it is removed from memory, and its directory is renamed to a name that no start
-//!    serves ([`create::unname`]). Before that, a topic is taken out of the record of [`known`].
+//!    serves ([`create::unname`]). Before that, it is taken out of the record of [`known`].
 //! 4. The files in that directory are removed. It and its watermark go when the history has recorded that.
 //!
 //! So a crash leaves either all of it, or a leftover that the next start removes. A new one of the same name is created
@@ -40,6 +40,8 @@ pub(crate) struct RemovalResult {
 #[derive(Default)]
 pub(crate) struct ClosedLogs {
     dirs: Vec<String>,
+    /// Those of `dirs`, and those of the work queues in them.
+    all_dirs: Vec<String>,
     removals: Vec<history::Removal>,
     orphans: Vec<OperationId>,
 }
@@ -50,6 +52,7 @@ impl ClosedLogs {
         self.dirs.push(partition.unwrap_or_else(|| queues[0].log()).dir().into());
         self.orphans.extend(queues.iter().flat_map(|queue| queue.unrecorded()));
         for log in partition.into_iter().chain(queues.into_iter().map(Queue::log)) {
+            self.all_dirs.push(log.dir().into());
             self.removals.push(history::Removal::of_log(log.id()));
             let (files, waiting) = log.close();
             self.orphans.extend(waiting);
@@ -61,17 +64,17 @@ impl ClosedLogs {
     /// Returns the task for steps 3 and 4. Start it with
     /// [`spawn_later`](crate::engine::context::tasks::Tasks::spawn_later), because the files must be closed before.
     pub(crate) fn remove(self, storage: &LogStorage, name: LogName) -> impl AsyncFnOnce(Io) -> RemovalResult + use<> {
-        let ClosedLogs { dirs, mut removals, orphans } = self;
+        let ClosedLogs { dirs, all_dirs, mut removals, orphans } = self;
         if dirs.len() > 1 {
             // A full history forgets its oldest removals, and that of partition 0 is the evidence.
             removals.reverse();
         }
         let (recorder, deletion) = (storage.recorder().cloned(), storage.sharing.begin_deletion());
-        let is_recorded = storage.records_topics.get() && name.queue.is_none();
+        let is_recorded = storage.records_topics.get();
         async move |io: Io| {
             let removing = async {
                 if is_recorded {
-                    known::remove(&io, &dirs).await?;
+                    known::remove(&io, &all_dirs).await?;
                 }
                 let unname = |io: Io, dir: String| async move { create::unname(&io, &dir).await };
                 let first = unname(io.clone(), dirs[0].clone()).await?;

@@ -51,6 +51,10 @@ pub(super) struct Alterations {
     /// The first one is being stored. One without an operation is for the catalogue, or for a new work queue.
     queue: VecDeque<(Alteration, Option<OperationId>)>,
     tasks: Tasks<Result<TopicToml, StorageError>>,
+    /// How often the broker had freed reserved space when the first one began to be stored.
+    releases: u64,
+    /// The note of a deleted work queue that is only in memory, because the disk had no room.
+    unstored_note: Option<Alteration>,
     /// What Kafka's configs take. Partition 0 counts them for all.
     memory: Reservation,
 }
@@ -120,8 +124,8 @@ impl Partition {
 impl Alterations {
     pub(super) fn new(cx: &Context, topic: &PartitionState) -> Alterations {
         let tasks = Tasks::new(TaskOwner::Log(topic.log.key()));
-        let mut alterations =
-            Alterations { queue: VecDeque::new(), tasks, memory: cx.memory.part(MemoryCategory::State) };
+        let memory = cx.memory.part(MemoryCategory::State);
+        let mut alterations = Alterations { queue: VecDeque::new(), tasks, releases: 0, unstored_note: None, memory };
         alterations.count_memory(&topic.toml);
         alterations
     }
@@ -137,6 +141,12 @@ impl Alterations {
     /// Whether the note of a deleted work queue is not stored yet.
     pub(super) fn has_note_of_deletion(&self) -> bool {
         self.queue.iter().any(|(alteration, _)| matches!(alteration, Alteration::DeletedQueue { .. }))
+    }
+
+    /// The disk has room again.
+    pub(super) fn store_unstored_note(&mut self, cx: &mut Context, topic: &PartitionState) {
+        self.queue.extend(self.unstored_note.take().map(|note| (note, None)));
+        self.store_next(cx, topic);
     }
 
     /// Blocks, so that the change is in force for the next request of this client.
@@ -157,6 +167,7 @@ impl Alterations {
             match alteration.apply(cx, topic, operation.is_none()) {
                 Ok(toml) => {
                     let log = topic.log.clone();
+                    self.releases = log.storage().disk.releases();
                     self.tasks.spawn(cx, None, |io| store(io, log, toml));
                     return;
                 }
@@ -172,6 +183,16 @@ impl Alterations {
     /// Continues a task, if it is this one's. Returns the change that is stored now, and that the caller has to apply.
     pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) -> Option<Alteration> {
         let result = self.tasks.resume(task)?;
+        // No client repeats the note of a deletion, so it may use the space of the ballast (P11).
+        if let (Some((Alteration::DeletedQueue { .. }, _)), Err(StorageError::Full(error))) =
+            (self.queue.front(), &result)
+            && cx.is_serving()
+            && topic.log.storage().disk.helps_retry(error, self.releases)
+        {
+            cx.notify(Notice::DiskFull(error.clone(), None));
+            self.store_next(cx, topic);
+            return None;
+        }
         let (alteration, operation) = self.queue.pop_front().expect("it was being stored");
         let (name, is_stored) = (topic.name.clone(), result.is_ok());
         let result = match result {
@@ -192,7 +213,8 @@ impl Alterations {
         match (operation, result, &alteration) {
             (None, _, Alteration::Pause { .. }) | (_, Ok(()), Alteration::DeletedQueue { .. }) => {}
             (_, Err(_), Alteration::DeletedQueue { name, had_finished_jobs }) => {
-                topic.toml.deleted_queues.add(name, *had_finished_jobs)
+                topic.toml.deleted_queues.add(name, *had_finished_jobs);
+                self.unstored_note = Some(alteration.clone());
             }
             (_, _, Alteration::CopyOfSettings) => {
                 cx.notify(Notice::SettingsCopied { partition: topic.id(), is_stored })

@@ -135,8 +135,8 @@ impl PartitionState {
             }));
         }
         let message = format!(
-            "topic {} has messages that wait until the copies are complete after the start; try again, or bring the \
-             copy or the store back",
+            "topic {} has messages that wait until the copies are complete after the start; try again, bring the \
+             copy or the store back, or go on without it: plimsoll copy alone",
             self.full_name()
         );
         Err(RequestError::new(Code::Starting, message))

@@ -37,6 +37,7 @@ impl Partition {
         self.groups.retry_commits(cx, &self.topic);
         if !self.log().storage().disk.is_full() && cx.is_serving() && !self.log().is_deleted() {
             self.groups.store_kept(cx, &self.topic);
+            self.alterations.store_unstored_note(cx, &self.topic);
         }
         // No request repeats what a queue records by itself: what it has looked at, dying messages, and checkpoints.
         let is_open_journal = |log: &LogHandle| !log.key().is_of_topic() && !log.is_deleted() && cx.is_serving();

@@ -151,8 +151,11 @@ pub(crate) async fn start(
     let mut logs =
         restore_all(&io, &config, &storage, &room, findings, format).await.map_err(|error| halt(error, "recovery"))?;
     if storage.records_topics.get() {
-        let is_first = |it: &&StartedLog| matches!(&it.role, LogRole::Topic { toml, .. } if toml.index() == 0);
-        let dirs = logs.iter().filter(is_first).map(|it| String::from(it.log.dir())).collect();
+        let is_recorded = |it: &&StartedLog| match &it.role {
+            LogRole::Topic { toml, .. } => toml.index() == 0 && layout::is_of_topic(it.log.dir()),
+            _ => layout::is_queue(it.log.dir()),
+        };
+        let dirs = logs.iter().filter(is_recorded).map(|it| String::from(it.log.dir())).collect();
         known.add_missing(&io, dirs).await.map_err(|error| halt(error, "recovery"))?;
     }
     skip_used_sequences(&mut logs);

@@ -1,36 +1,35 @@
-//! Compares the topics that recovery has found with those that the directory is known to have (P7). `log/known.rs`
-//! keeps that record.
+//! Compares the topics and work queues that recovery has found with those that the directory is known to have (P7).
+//! `log/known.rs` keeps that record.
 
 use crate::engine::effect::DirEntry;
-use crate::engine::format::layout;
+use crate::engine::format::layout::{self, LogName};
 use crate::engine::io::reading::list_or_nothing;
 use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::known;
-use crate::engine::ordered::OrderedSet;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::inspect::{DirectoryInspection, LogInspection, MISSING_LOG};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// What [`layout::KNOWN`] says, as directories of topics.
+/// What [`layout::KNOWN`] says, as the paths of its files.
 #[derive(Default)]
 pub(super) struct KnownTopics {
     exists: bool,
     listed: OrderedSet<String>,
-    /// Those of `listed` whose files the start is going to remove.
+    /// Those of `listed` whose logs are deleted, or are going to be removed by the start.
     leaving: Vec<String>,
 }
 
 impl KnownTopics {
-    /// Notes each known topic that is gone as damage, and changes no file. Unless `is_kept`, the record stays among the
+    /// Notes each known log that is gone as damage, and changes no file. Unless `is_kept`, the record stays among the
     /// leftovers: copies have a history instead, and the start removes it.
     pub(super) async fn judge(io: &Io, findings: &mut DirectoryInspection, is_kept: bool) -> IoResult<KnownTopics> {
         if !findings.leftovers.iter().any(|path| path == layout::KNOWN) {
             return Ok(KnownTopics::default());
         }
         findings.leftovers.retain(|path| !is_kept || path != layout::KNOWN);
-        let listed: OrderedSet<String> = dirs_of(list_or_nothing(io, layout::KNOWN).await?).collect();
         let (mut staying, mut removed) = (OrderedSet::new(), OrderedSet::new());
-        for log in &findings.topics {
+        for log in findings.topics.iter().flat_map(LogInspection::with_queues) {
             if !log.is_unfinished() {
                 staying.insert(log.dir());
             } else if log.watermark.is_some() {
@@ -38,24 +37,41 @@ impl KnownTopics {
             }
         }
         removed.extend(findings.abandoned.iter().map(LogInspection::dir));
-        removed.extend(findings.leftovers.iter().filter_map(|path| layout::left_behind(path)).map(String::from));
-        let mut leaving = Vec::new();
-        for dir in listed.iter().filter(|dir| !staying.contains(*dir)) {
-            match removed.contains(dir) {
-                true => leaving.push(dir.clone()),
-                false => findings.condemn(dir, MISSING_LOG, 0),
-            }
+        let leftovers = findings.leftovers.iter().chain(findings.topics.iter().flat_map(|topic| &topic.leftovers));
+        removed.extend(leftovers.filter_map(|path| layout::left_behind(path)).map(String::from));
+        let mut partitions = OrderedMap::new();
+        for topic in findings.topics.iter().filter(|topic| !topic.is_unfinished()) {
+            partitions.insert(layout::partition_key(&topic.name), topic.dir());
         }
-        Ok(KnownTopics { exists: true, listed, leaving })
+
+        let (mut known, mut gone) = (KnownTopics { exists: true, ..KnownTopics::default() }, Vec::new());
+        for entry in list_or_nothing(io, layout::KNOWN).await?.into_iter().filter(|entry| !entry.is_dir) {
+            let dir = match layout::parse_known_queue(&entry.name) {
+                Some((key, queue)) => partitions.get(key).map(|partition| layout::queue(partition, queue)),
+                None if is_record(&entry) => Some(layout::topic(&entry.name)),
+                None => continue,
+            };
+            let path = layout::join(layout::KNOWN, &entry.name);
+            match dir {
+                Some(dir) if staying.contains(&dir) => {}
+                Some(dir) if !removed.contains(&dir) => gone.push(dir),
+                _ => known.leaving.push(path.clone()),
+            }
+            known.listed.insert(path);
+        }
+        for dir in gone {
+            findings.condemn(&dir, MISSING_LOG, 0);
+        }
+        Ok(known)
     }
 
     /// Call this before the start removes anything.
     pub(super) async fn remove_leaving(&self, io: &Io) -> Result<(), StorageError> {
-        known::remove(io, &self.leaving).await
+        known::remove_files(io, self.leaving.clone()).await
     }
 
-    /// Records the topics that an earlier version, a crash or a full disk has left out. `dirs`: those of all first
-    /// partitions, which must have been forced.
+    /// Records the logs that an earlier version, a crash or a full disk has left out. `dirs`: those of all first
+    /// partitions and work queues, which must have been forced.
     pub(super) async fn add_missing(&self, io: &Io, mut dirs: Vec<String>) -> Result<(), StorageError> {
         if !self.exists {
             if let Err(error) = io.make_dir(layout::KNOWN).await {
@@ -63,7 +79,7 @@ impl KnownTopics {
             }
             io.force_dir(layout::TOPICS).await.map_err(StorageError::Halt)?;
         }
-        dirs.retain(|dir| layout::is_of_topic(dir) && !self.listed.contains(dir));
+        dirs.retain(|dir| !self.listed.contains(&layout::known(dir)));
         known::add(io, &dirs).await
     }
 }
@@ -81,8 +97,21 @@ pub(crate) async fn folders(list: impl AsyncFn(&str) -> IoResult<Vec<DirEntry>>)
     Ok(vanished)
 }
 
-fn dirs_of(entries: Vec<DirEntry>) -> impl Iterator<Item = String> {
-    entries.into_iter().filter(is_record).map(|entry| layout::topic(&entry.name))
+/// The same for the work queues of these partitions.
+pub(crate) async fn queues(
+    list: impl AsyncFn(&str) -> IoResult<Vec<DirEntry>>,
+    partitions: impl Iterator<Item = &str>,
+) -> IoResult<Vec<LogName>> {
+    let partitions: OrderedMap<String, &str> = partitions.map(|it| (layout::partition_key(it), it)).collect();
+    let mut vanished = Vec::new();
+    for entry in list(layout::KNOWN).await? {
+        let Some((key, queue)) = layout::parse_known_queue(&entry.name) else { continue };
+        let Some(name) = partitions.get(key).map(|partition| LogName::queue(partition, queue)) else { continue };
+        if list(&name.dir()).await?.is_empty() && list(&layout::tmp(&name.dir())).await?.is_empty() {
+            vanished.push(name);
+        }
+    }
+    Ok(vanished)
 }
 
 fn is_record(entry: &DirEntry) -> bool {

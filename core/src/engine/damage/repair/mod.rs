@@ -206,6 +206,10 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         for folder in vanished.iter().filter(|folder| is_in_scope(folder)) {
             survey.give_up_topic(folder);
         }
+        let partitions = survey.surveyed.keys().map(String::as_str);
+        for name in vanished::queues(async |dir| originals.list(dir).await, partitions).await.map_err(told)? {
+            survey.replace_queue(&name).await.map_err(RepairError::into_message)?;
+        }
     }
     if !would_be_whole(&commit_dir) {
         survey.commit_log();

@@ -79,6 +79,22 @@ impl Survey<'_> {
         self.nameless.push(name);
     }
 
+    /// Plans a new work queue in the place of one that has vanished. Without it, retention would remove its jobs.
+    pub(super) async fn replace_queue(&mut self, name: &LogName) -> Result<(), RepairError> {
+        // A partition that begins anew has got the queues of its topic.
+        if self.plan.new_dirs.contains(&name.dir()) {
+            return Ok(());
+        }
+        let topic_id = self.surveyed[&name.topic].toml.topic_id();
+        let of_topic = self.surveyed.iter().filter(|(_, log)| log.toml.topic_id() == topic_id);
+        let siblings = Siblings::read(self.originals, of_topic.map(|(folder, _)| folder.clone()).collect()).await?;
+        let model = siblings.queues().find(|(folder, _)| Some(*folder) == name.queue.as_ref()).and_then(|it| it.1);
+        let note = "the work queue is missing; it begins anew, and delivers all messages again; check its settings";
+        self.plan.note_damaged_file(name, &name.dir(), MISSING_LOG, note.into());
+        self.create_queue(name, model);
+        Ok(())
+    }
+
     /// Plans to restore what each partition of a topic has lost, from the other partitions.
     async fn complete(&mut self, found: &FoundTopic, is_in_scope: impl Fn(&str) -> bool) -> Result<(), RepairError> {
         let FoundTopic { description: topic, missing, foreign, .. } = found;
