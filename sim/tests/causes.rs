@@ -44,6 +44,7 @@ fn only_a_client_that_asks_gets_the_cause() {
         ("READ 17 1\n", "OUT_OF_RANGE", "cause=other"),
         ("FAILED @t nobody 0 1\n", "NO_GROUP", "cause=other"),
         ("CREATE @t max-deliveries=3\n", "BAD_REQUEST", "cause=other-settings"),
+        ("PUB REPLICATED x\n", "NO_COPIES", "cause=not-configured"),
         ("ABORT @t q 0 99999999999999\n", "BAD_REQUEST", "cause=delay-too-long"),
         ("CONFIGURE @t q lease-ms=0\n", "BAD_REQUEST", "cause=bad-queue-setting;setting=lease-ms"),
         ("OPEN @t r start retry-max-ms=99999999999\n", "BAD_REQUEST", "cause=bad-queue-setting;setting=retry-max-ms"),

@@ -382,7 +382,7 @@ fn a_level_that_is_not_reached_is_an_error() {
     let (_broker, address) = broker_with_page(&data, &flags);
     for body in [json!({"value": "a"}), json!({"value": "a", "level": "REPLICATED", "strict": false})] {
         let (status, answer) = ask(&address, PUBLISH, &body);
-        assert_eq!((status, answer["code"].as_str()), (409, Some("NO_COPIES")), "{answer}");
+        assert_eq!((status, answer["code"].as_str()), (503, Some("NO_COPIES")), "{answer}");
     }
     for offset in [0, 1] {
         let published = done(&address, PUBLISH, &json!({"value": "a", "level": "DURABLE"}));

@@ -279,7 +279,11 @@ fn p19_a_directory_that_is_started_without_its_pair_stores_and_delivers_nothing(
         let reply = client.ask(request);
         assert!(reply.starts_with("ERR NO_COPIES this directory belongs to a pair"), "{request}: {reply}");
     }
-    assert_eq!(values(&stray), ["one"]);
+    stray.wait_for_line("WARN the other machine");
+    for request in ["READ 0 9", "SNAPSHOT"] {
+        let reply = client.ask(request);
+        assert!(reply.starts_with("ERR NO_COPIES the other machine"), "{request}: {reply}");
+    }
 
     let forget = |flags: &[&str]| {
         let command = [&["copy", "forget", STORE, "--data", data.to_str().unwrap()], flags].concat();

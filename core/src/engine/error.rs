@@ -174,6 +174,8 @@ pub(crate) enum ErrorKind {
     TimedOut,
     /// [`Code::NoGroup`]: the topic has no such schedule.
     NoSchedule,
+    /// [`Code::NoCopies`], and that will not pass: the broker was started without any.
+    NoCopiesConfigured,
     /// [`Code::BadRequest`] for a command of Redis, whose clients expect the word `ERR`.
     RedisErr,
     /// The same with the word `NOGROUP`.
@@ -204,7 +206,7 @@ impl ErrorKind {
             ErrorKind::NoSchedule => Code::NoGroup,
             ErrorKind::ResultDropped => Code::OverMemory,
             ErrorKind::AskPartner => Code::Starting,
-            ErrorKind::NotReplicated => Code::NoCopies,
+            ErrorKind::NotReplicated | ErrorKind::NoCopiesConfigured => Code::NoCopies,
             ErrorKind::UnknownVerb
             | ErrorKind::OtherSettings
             | ErrorKind::DelayTooLong

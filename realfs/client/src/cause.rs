@@ -24,6 +24,8 @@ pub enum Cause {
     TimedOut,
     /// The topic has no schedule of this name.
     NoSchedule,
+    /// The request needs copies, and the broker was started without any. A repetition does not help.
+    NotConfigured,
 }
 
 impl Cause {
@@ -39,6 +41,7 @@ impl Cause {
         Cause::BadNulls,
         Cause::TimedOut,
         Cause::NoSchedule,
+        Cause::NotConfigured,
     ];
 
     /// The word in the reply.
@@ -54,6 +57,7 @@ impl Cause {
             Cause::BadNulls => "bad-nulls",
             Cause::TimedOut => "timed-out",
             Cause::NoSchedule => "no-schedule",
+            Cause::NotConfigured => "not-configured",
         }
     }
 

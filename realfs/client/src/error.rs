@@ -247,7 +247,7 @@ codes! {
     Denied = "DENIED",
     /// The request needs copies, and the broker has none, or too few that work. Nothing was stored.
     NoCopies = "NO_COPIES",
-    /// The request has taken effect on the primary, and a takeover or a lost disk can still undo it. Send it again until
-    /// the answer is another one. A publish then needs an id, or it can be stored twice.
+    /// The request has taken effect on the primary, and a takeover or a lost disk can still undo it. Send it again
+    /// until the answer is another one. A publish then needs an id, or it can be stored twice.
     NotReplicated = "NOT_REPLICATED",
 }

@@ -117,7 +117,10 @@ impl Refusal {
         match error {
             Error::Request(_) => Refusal::new(StatusCode::BAD_REQUEST, &error.to_string()),
             Error::Broker(refused) => Refusal {
-                status: status_of(refused.known()),
+                status: match refused.known_cause() {
+                    Some(Cause::NotConfigured) => StatusCode::CONFLICT,
+                    _ => status_of(refused.known()),
+                },
                 code: refused.bare_code().to_owned(),
                 cause: refused.known_cause(),
                 field: None,
@@ -200,7 +203,7 @@ fn status_of(code: Option<Code>) -> StatusCode {
         Some(Code::TooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
         Some(Code::QueueFull) => StatusCode::TOO_MANY_REQUESTS,
         Some(Code::DiskFull | Code::OverCapacity) => StatusCode::INSUFFICIENT_STORAGE,
-        Some(Code::Starting | Code::Stopping | Code::OverMemory | Code::TooManyConnections) => {
+        Some(Code::Starting | Code::Stopping | Code::OverMemory | Code::TooManyConnections | Code::NoCopies) => {
             StatusCode::SERVICE_UNAVAILABLE
         }
         // 503 would say that nothing was done.

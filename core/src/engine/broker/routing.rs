@@ -34,6 +34,8 @@ const WITHOUT_STORE: &str = "this broker was started without its object store, a
                              is stored; restart it with the store, or give that up with plimsoll copy forget";
 const TOO_FEW_COPIES: &str = "there are too few copies, so nothing is stored; try again later; plimsoll status says \
                               which is missing, and plimsoll copy alone lets the broker go on without it";
+const SERVES_ALONE: &str = "the broker serves alone and can't reach REPLICATED, so nothing is stored; try again when \
+    its copies are back, or name no level";
 const CANNOT_REPLICATE: &str = "the primary can't replicate, so nothing is stored; try again later; plimsoll status \
                                 says why, and plimsoll pair alone lets it serve without replication";
 
@@ -521,7 +523,13 @@ impl Broker {
 }
 
 fn why_nothing_is_stored(cx: &Context) -> &'static str {
-    if cx.replicates_durable() { CANNOT_REPLICATE } else { TOO_FEW_COPIES }
+    if cx.is_alone {
+        SERVES_ALONE
+    } else if cx.replicates_durable() {
+        CANNOT_REPLICATE
+    } else {
+        TOO_FEW_COPIES
+    }
 }
 
 /// Fails if a request asks for more than this broker gives, whatever its topic.

@@ -3,7 +3,7 @@
 //! Crash story: a primary was frozen, and its successor confirmed a job. The old primary woke up, and read a RESERVE
 //! before it learned of the takeover. A delivery waits for no replication, so nothing fenced it, and the job ran again.
 
-use crate::engine::api::{PartitionCommand, QueueCommand, Request, ShareCommand};
+use crate::engine::api::{BrokerCommand, LogCommand, PartitionCommand, QueueCommand, Request, ShareCommand};
 use crate::engine::context::limits::Limit;
 use crate::engine::context::{Context, leader_lease};
 use crate::engine::error::{Code, KafkaError, RequestError};
@@ -11,6 +11,9 @@ use crate::engine::operation::{HandlerResult, Outcome, WakeCondition};
 
 const WITHOUT_PAIR: &str = "this directory belongs to a pair, whose other machine may serve, so nothing is stored or \
                             delivered; restart the broker with --pair, or give up the store with plimsoll copy forget";
+
+const PARTNER_RUNS: &str = "the other machine of this directory's pair is running, and may have messages that this \
+                            broker lacks; ask that one, or restart this broker with --pair";
 
 /// What takes the place of a request while [`Context::may_be_superseded`]. `None`: it may run.
 #[cold]
@@ -27,6 +30,9 @@ pub(super) fn refuse(cx: &Context, request: &Request) -> Option<HandlerResult> {
             cx.limits.refused(&cx.io, Limit::Copies, WITHOUT_PAIR);
             Some(Err(KafkaError::TooFewCopies.into()))
         }
+        _ if cx.former_partner.is_running == Some(true) && reads(request) => {
+            Some(Err(RequestError::new(Code::NoCopies, PARTNER_RUNS)))
+        }
         _ if delivers(request) || stores(request) => {
             cx.limits.refused(&cx.io, Limit::Copies, WITHOUT_PAIR);
             Some(Err(RequestError::new(Code::NoCopies, WITHOUT_PAIR)))
@@ -38,6 +44,15 @@ pub(super) fn refuse(cx: &Context, request: &Request) -> Option<HandlerResult> {
 /// Whether it gives a consumer messages that no other consumer of its group or queue may have.
 fn delivers(request: &Request) -> bool {
     request.is_delivery() || matches!(request, Request::Queue { command: QueueCommand::Reassign { .. }, .. })
+}
+
+/// Whether its reply would pass for all messages, as in an export or a backup.
+fn reads(request: &Request) -> bool {
+    matches!(
+        request,
+        Request::Broker { command: BrokerCommand::Read { .. } | BrokerCommand::Snapshot { end: false } }
+            | Request::Log { command: LogCommand::ReadRaw { .. }, .. }
+    )
 }
 
 /// Whether its reply says that something is stored, which the return to the pair would undo.

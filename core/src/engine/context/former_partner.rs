@@ -4,7 +4,7 @@
 //! cluster to them, so this one does not, and they try their next address.
 //!
 //! A machine that does not answer may serve all the same. So until the operator gives up the store, this broker only
-//! lets clients read (`broker/superseded.rs`).
+//! lets clients read, and not even that while the other machine answers (`broker/superseded.rs`).
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -420,5 +420,5 @@ fn no_copies(level: Level) -> RequestError {
          or ask for DURABLE",
         level.as_str()
     );
-    RequestError::new(Code::NoCopies, message)
+    RequestError::new(ErrorKind::NoCopiesConfigured, message)
 }

@@ -505,7 +505,7 @@ async fn pick<'a>(io: &Io, found: &'a [UsableDirectory], given: &Given) -> Resul
     match (served.next(), served.next()) {
         (Some((one, _)), Some((other, _))) => Err(format!(
             "brokers have served from {} and from {}, each without the other, and both can have messages that the other lacks; start with \
-             one of them, and remove the files of the other one",
+             one of them, save what you need of the other one with plimsoll export --data, and then remove its files",
             one.name, other.name
         )),
         (Some((one, _)), None) => Ok(one),
@@ -525,8 +525,8 @@ async fn pick<'a>(io: &Io, found: &'a [UsableDirectory], given: &Given) -> Resul
 fn pick_empty<'a>(found: &'a [UsableDirectory], given: &Given) -> Result<&'a UsableDirectory, String> {
     if let Some(unfinished) = found.iter().find(|found| found.membership.is_some()) {
         return Err(format!(
-            "{} is a copy that was never complete, and no complete one can be used{}; if it is of a standby, add \
-             --pair; to begin without any messages, remove its files",
+            "{} is the directory of a standby, or a copy that was not complete, and no other one can be used{}; \
+             start a standby with --pair; only to begin without any messages, remove its files",
             unfinished.name,
             reasons(given)
         ));

@@ -1,4 +1,4 @@
-//! Replication on the primary of a pair: its promise, and for direct replication the connection to the standby's relay log.
+//! Replication on the primary of a pair: its promise, and its connection to the standby's relay log.
 
 use super::{Replication, ReplicationResult};
 use crate::engine::context::Context;

@@ -497,6 +497,7 @@ fn cause(kind: ErrorKind) -> &'static str {
         ErrorKind::UnknownVerb => "unknown-verb",
         ErrorKind::OtherSettings => "other-settings",
         ErrorKind::DelayTooLong => "delay-too-long",
+        ErrorKind::NoCopiesConfigured => "not-configured",
         ErrorKind::BadQueueSetting(_) => "bad-queue-setting",
         ErrorKind::BadHeader | ErrorKind::BadHeaderName => "bad-header",
         ErrorKind::BadNulls => "bad-nulls",
