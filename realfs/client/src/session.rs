@@ -541,7 +541,11 @@ impl<T: Transport> Session<T> {
         if !(self.fails_over && verb == "READ") {
             self.drop_if_closed();
         }
-        self.connected_for(STATEFUL.contains(&verb)).await?;
+        // This connection would skip the messages of a refused transaction, and the next ack would cover them.
+        if verb == "FETCH" && self.connection.as_ref().is_some_and(|connection| !connection.refused_acks.is_empty()) {
+            self.disconnect();
+        }
+        self.connected_for(STATEFUL.contains(&verb)).await?.is_named |= verb == "CONSUMER";
         self.send_now(&request).await;
         Ok(())
     }

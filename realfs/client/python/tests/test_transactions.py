@@ -36,6 +36,18 @@ class Blocking(Case):
         self.assertEqual(client.commit(done), Committed(Level.DURABLE, (), duplicate=True))
         self.assertEqual(values(client), ["job", "one", "two"])
 
+    def test_after_a_refused_commit_a_group_gets_its_messages_again(self) -> None:
+        self.start()
+        client = self.connect()
+        client.publish_batch(["a", "b", "c"])
+        refused = Transaction().publish("x", topic="missing").ack("audit", 0)
+        for _ in range(2):
+            self.assertEqual([message.value for message in client.fetch("audit", max=1)], [b"a"])
+            self.assertRaisesRegex(Refused, "NO_TOPIC", client.commit, refused)
+        client.create("missing")
+        client.commit(refused)
+        self.assertEqual([message.value for message in client.fetch("audit", max=1)], [b"b"])
+
     def test_several_groups_need_a_name(self) -> None:
         self.start()
         nameless, named = self.connect(), self.connect(consumer="worker-1")
