@@ -91,7 +91,6 @@ fn a_running_broker_is_checked_against_the_list_for_production() {
     assert!(client.ask("OPEN @mails#1 send start").starts_with("OPENED"));
     let open = checklist();
     let expected = [
-        "disk: \"if its disk is empty",
         "users: ",
         "TLS: \"--insecure",
         "retention: \"nothing is ever removed from mails;",
@@ -108,7 +107,7 @@ fn a_running_broker_is_checked_against_the_list_for_production() {
     let users = secrets.path().join("users");
     let add = "echo 'correct horse' | \"$0\" user add prometheus --users \"$1\" --observe '*'";
     assert!(Command::new("sh").args(["-c", add]).arg(binary()).arg(&users).output().unwrap().status.success());
-    let flags = ["--require-data=on", "--users", users.to_str().unwrap(), "--http", "127.0.0.1:0"];
+    let flags = ["--users", users.to_str().unwrap(), "--http", "127.0.0.1:0"];
     let broker = Broker::start(data.path(), &flags);
     let operator = format!("unix:{}/socket", data.path().display());
     assert!(run(["backup", backups.path().to_str().unwrap(), "--address", &operator]).status.success());

@@ -146,6 +146,27 @@ fn a_copy_stands_in_for_a_missing_volume_but_an_empty_one_does_not() {
 }
 
 #[test]
+fn a_backup_is_refused_while_the_volume_of_the_earlier_ones_is_missing() {
+    let (disk, machine) = (disk(), Machine::new());
+    let data = machine.root.path().join("data");
+    assert!(Broker::start(&data, &["--ballast-bytes", "0"]).stop().success());
+    let back_up = || {
+        let mut command = Command::new(binary());
+        command.arg("backup").arg(machine.volume().join("backups")).arg("--data").arg(&data);
+        command.env_remove("XDG_STATE_HOME").env("HOME", machine.root.path().join("home")).output().unwrap()
+    };
+    let mounted = machine.mount(disk.path());
+    assert!(back_up().status.success());
+    drop(mounted);
+    let refused = back_up();
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("which is not mounted now"), "{refused:?}");
+    assert_eq!((refused.status.code(), machine.volume().join("backups").exists()), (Some(5), false));
+    let _mounted = machine.mount(disk.path());
+    assert!(back_up().status.success());
+    assert!(disk.path().join("backups/000002").is_dir());
+}
+
+#[test]
 fn a_read_only_home_is_no_obstacle() {
     let (disk, machine) = (disk(), Machine::new());
     let (_mounted, home) = (machine.mount(disk.path()), Mounted::read_only(machine.root.path()));

@@ -25,6 +25,7 @@ use super::values::bytes;
 use super::verify::offline::{Access, Offline};
 use crate::calls;
 use crate::owner::Owner;
+use crate::server::mounts;
 use indicatif::HumanBytes;
 use plimsoll_client::{Client, Options};
 use plimsoll_core::engine::format::layout;
@@ -174,7 +175,12 @@ fn make(
         return Err(Failure::Directory(sentence));
     }
     refuse_inside(data, dir)?;
+    let has_backups = backups(dir).is_ok_and(|found| !found.is_empty());
+    mounts::check_for_backup(dir, has_backups).map_err(Failure::Directory)?;
     let _lock = lock(dir)?;
+    if let Err(warning) = mounts::remember_backup(dir) {
+        complain("backup", format_args!("warning: {warning}"));
+    }
     for entry in fs::read_dir(dir).map_err(cannot("read", dir))? {
         let path = entry.map_err(cannot("read", dir))?.path();
         let whole = path.with_extension("");

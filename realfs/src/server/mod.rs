@@ -24,7 +24,7 @@ mod listener;
 mod local;
 mod longest_turn;
 mod memory;
-mod mounts;
+pub(crate) mod mounts;
 mod net;
 mod options;
 mod outgoing;

@@ -1,4 +1,4 @@
-//! Remembers, outside a data directory, that it is on a mount.
+//! Remembers, outside a data directory or a directory of backups, that it is on a mount.
 //!
 //! Boot story: the volume was not mounted, so its mount point was an empty directory. The broker took that for a first
 //! start, and gave out offset 0 again.
@@ -19,6 +19,10 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
+/// The home of the Debian package's user is its data directory. So its commands use the place that its service names.
+const PACKAGE_HOME: &str = "/var/lib/plimsoll";
+const PACKAGE_STATE: &str = "/var/lib/plimsoll-state";
+
 /// Takes notes of the open directories. An error says that a mount is missing, and that no other directory has data.
 /// Whether the other directories are enough, the core decides.
 pub(super) fn check(directories: &[(&Path, &Directory)], log: LogFormat) -> Result<(), String> {
@@ -26,10 +30,9 @@ pub(super) fn check(directories: &[(&Path, &Directory)], log: LogFormat) -> Resu
     let (mut missing, mut present) = (None, Vec::new());
     for &(path, directory) in directories {
         let Some(place) = Place::of(&directory.root) else { continue };
-        let needs_note = notes.is_needed_for(&place);
         match notes.missing_mount(path, &place) {
             // The operator has moved the data to another mount. Data on none may be what the mount has hidden.
-            Some(_) if needs_note && has_data(directory) => {}
+            Some(_) if notes.is_needed_for(&place) && has_data(directory) => {}
             Some(sentence) => {
                 missing.get_or_insert(sentence);
                 continue;
@@ -37,16 +40,8 @@ pub(super) fn check(directories: &[(&Path, &Directory)], log: LogFormat) -> Resu
             None => {}
         }
         present.push(directory);
-        // A read-only container has no place for a note, and does not start without its volumes.
-        if needs_note
-            && let Err(error) = notes.write(path, &place)
-            && error.kind() != ErrorKind::ReadOnlyFilesystem
-        {
-            log.warn(format!(
-                "cannot remember in {} that {} is on a mount: {error}; set XDG_STATE_HOME to a directory of this user",
-                notes.folder.display(),
-                path.display()
-            ));
+        if let Err(warning) = notes.remember(path, &place) {
+            log.warn(warning);
         }
     }
     missing.filter(|_| !present.into_iter().any(has_data)).map_or(Ok(()), Err)
@@ -55,6 +50,19 @@ pub(super) fn check(directories: &[(&Path, &Directory)], log: LogFormat) -> Resu
 /// For a directory that can't be opened: the error message, if the cause is a missing mount.
 pub(super) fn explain_absence(path: &Path) -> Option<String> {
     Notes::find()?.missing_mount(path, &Place::of_path(path)?)
+}
+
+/// Fails if earlier backups have gone to a volume that is missing now. `has_backups`: the directory has some.
+pub(crate) fn check_for_backup(path: &Path, has_backups: bool) -> Result<(), String> {
+    let (Some(notes), Some(place)) = (Notes::find(), Place::of_path(path)) else { return Ok(()) };
+    let is_moved = has_backups && notes.is_needed_for(&place);
+    notes.missing_mount(path, &place).filter(|_| !is_moved).map_or(Ok(()), Err)
+}
+
+/// Takes note of a directory that has got a backup. An error is a warning.
+pub(crate) fn remember_backup(path: &Path) -> Result<(), String> {
+    let (Some(notes), Some(place)) = (Notes::find(), Place::of_path(path)) else { return Ok(()) };
+    notes.remember(path, &place)
 }
 
 fn has_data(directory: &Directory) -> bool {
@@ -78,7 +86,11 @@ impl Notes {
         let named = std::env::var_os("XDG_STATE_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
         // A container gives the home `/` to a user who has none.
         let home = || std::env::home_dir().filter(|home| home.is_absolute() && home.parent().is_some());
-        let state = named.or_else(|| Some(home()?.join(".local/state")))?;
+        let in_home = |home: PathBuf| match home == Path::new(PACKAGE_HOME) {
+            true => PathBuf::from(PACKAGE_STATE),
+            false => home.join(".local/state"),
+        };
+        let state = named.or_else(|| home().map(in_home))?;
         Some(Notes { folder: state.join("plimsoll/mounts") })
     }
 
@@ -106,6 +118,22 @@ impl Notes {
             note.mount_point.display(),
             shell_word(&file)
         ))
+    }
+
+    /// Writes a note if the place needs one. An error is a warning.
+    fn remember(&self, directory: &Path, place: &Place) -> Result<(), String> {
+        if !self.is_needed_for(place) {
+            return Ok(());
+        }
+        match self.write(directory, place) {
+            // A read-only container has no place for a note, and does not start without its volumes.
+            Err(error) if error.kind() != ErrorKind::ReadOnlyFilesystem => Err(format!(
+                "cannot remember in {} that {} is on a mount: {error}; set XDG_STATE_HOME to a directory of this user",
+                self.folder.display(),
+                directory.display()
+            )),
+            _ => Ok(()),
+        }
     }
 
     /// After a power loss there is the old note or the new one, and perhaps a temporary file. The new one is forced

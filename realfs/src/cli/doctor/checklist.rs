@@ -114,10 +114,10 @@ fn disk(metrics: &Metrics) -> Result<String, String> {
         let directory = escape::text(value(copy, "directory").unwrap_or_default());
         return Err(format!("the copy {directory} is not complete; see plimsoll status"));
     }
-    if !metrics.is_set_up("requires_data") {
-        return Err("if its disk is empty, the broker begins anew; set --require-data on".into());
+    match metrics.of("copy").next() {
+        Some(_) => Ok("every copy is complete".into()),
+        None => Ok("there is no copy, so a lost disk takes what is newer than the last backup".into()),
     }
-    Ok("the broker does not start without its data".into())
 }
 
 fn users(metrics: &Metrics) -> Result<String, String> {
