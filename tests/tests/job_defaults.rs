@@ -256,6 +256,17 @@ fn p26_a_limit_is_shown_and_a_worker_with_wait_outlasts_it() {
 }
 
 #[test]
+fn a_cancel_says_that_another_queue_keeps_the_id_in_use() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    let says = |words: &str| says(broker.address(), words);
+    says("queue create mail");
+    says("queue create audit");
+    says("pub x --delay 1h --id reminder");
+    assert!(says("queue cancel mail --id reminder").contains("until every queue has cancelled it, also audit"));
+}
+
+#[test]
 fn an_id_that_is_too_long_to_keep_is_told_and_still_found() {
     let data = tempfile::tempdir().unwrap();
     let broker = Broker::start(data.path(), &[]);

@@ -206,6 +206,25 @@ fn p6_a_topic_that_waits_for_its_copies_after_a_start_does_not_look_empty() {
 }
 
 #[test]
+fn a_worker_with_a_time_limit_fails_while_its_topic_waits_for_a_copy() {
+    let scratch = tempfile::tempdir().unwrap();
+    let [data, mount, away] = directories(&scratch);
+    fs::create_dir(&mount).unwrap();
+    let copy = mount.join("copy");
+    let broker = start(&data, &[&copy]);
+    let mut client = Connection::open(broker.address());
+    assert_eq!(client.ask("OPEN q start"), "OPENED 0 new");
+    assert_eq!(client.ask("PUB REPLICATED job"), "OK 0 REPLICATED");
+    assert!(broker.stop().success());
+
+    fs::rename(&mount, &away).unwrap();
+    let broker = Broker::start(&data, &["--copy", text(&copy), "--replicated-wait", "100ms"]);
+    let output = run(["queue", "work", "q", "--exec", "true", "--wait", "0s", "--address", broker.address()]);
+    let said = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.code() == Some(1) && said.contains("plimsoll copy alone"), "{said}");
+}
+
+#[test]
 fn p18_without_its_copy_a_broker_stores_nothing_by_default_until_it_may_go_on_alone() {
     let scratch = tempfile::tempdir().unwrap();
     let [data, mount, away] = directories(&scratch);

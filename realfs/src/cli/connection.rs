@@ -133,7 +133,7 @@ fn with_port(text: &str) -> String {
 #[command(next_help_heading = "Security")]
 pub(crate) struct Security {
     /// Encrypt the connection with TLS
-    #[arg(long, env = "PLIMSOLL_TLS")]
+    #[arg(long, env = "PLIMSOLL_TLS", value_parser = BoolishValueParser::new())]
     tls: bool,
     /// With TLS: the certificate that has signed the broker's (PEM) [default: those that this machine trusts]
     #[arg(long, value_name = "FILE", env = "PLIMSOLL_CA")]

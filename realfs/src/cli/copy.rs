@@ -33,8 +33,8 @@ machine runs, because two brokers would then give the same offsets to different 
 Examples:
   plimsoll copy forget /mnt/disk2/shop --data /mnt/disk1/shop
 
-Exit codes: 0 forgotten, 1 the other machine runs, 2 usage, 5 no broker was started without this copy, or its directory \
-can't be changed.";
+Exit codes: 0 forgotten, 1 the other machine runs, 2 usage, 5 no broker was started without this copy, or its \
+directory can't be changed.";
 
 const ALONE_HELP: &str = "\
 While too few copies work, the broker refuses publishes that name no level, and consumers get no new messages. After \
@@ -100,9 +100,7 @@ pub(crate) fn run(args: Args) -> i32 {
 
 fn serve_alone(connection: &Connection) -> Result<(), Failure> {
     connection.for_primary()?.connect()?.serve_alone()?;
-    say(
-        "the broker serves alone until it can replicate again; the loss of its disk would take what it answers meanwhile",
-    )
+    say("the broker serves alone until it can replicate again; a lost disk would take what it answers meanwhile")
 }
 
 fn accept(address: &str, data: &Path) -> Result<(), Failure> {

@@ -60,7 +60,8 @@ If the reply to a message is lost, the message is counted as UNKNOWN: it was sto
 
 At the first Ctrl-C nothing more is sent, and the summary is printed as soon as the replies have come. The second one ends the command.
 
-Exit codes: 0 all stored or duplicates, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown, 130 interrupted.")]
+Exit codes: 0 all stored or duplicates, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown, \
+130 interrupted.")]
 pub(crate) struct Args {
     /// [@topic] and the messages. Each argument is a message
     #[arg(value_name = "PAYLOAD")]

@@ -289,8 +289,7 @@ fn delete(DeleteArgs { group, yes, at }: &DeleteArgs) -> Result<(), Failure> {
     let mut own = client.queues(Some(topic))?;
     own.retain(|queue| queue.group == *group);
     if own.iter().any(|queue| queue.waiting + queue.reserved > 0) {
-        let risk =
-            "one that restarts, or is older than 0.7.0, creates it again and runs all jobs of the topic once more";
+        let risk = "ours wait for it, and other programs can create it again and run all jobs once more";
         complain("queue delete", format_args!("warning: {group} has workers; stop them, because {risk}"));
     }
     if !yes {

@@ -141,7 +141,23 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
         }
     }
     unreplicated.check()?;
+    if !args.ids.texts.is_empty() {
+        tell_of_other_queues(&mut client, args, &logs)?;
+    }
     Ok(refused)
+}
+
+/// Whoever cancels a job by its id may be about to publish that id again.
+fn tell_of_other_queues(client: &mut Client, args: &CancelArgs, logs: &[Log]) -> Result<(), Failure> {
+    let Some(own) = &args.group else { return Ok(()) };
+    for log in logs {
+        if let Some(other) = client.queues(Some(&log.name))?.into_iter().find(|queue| queue.group != *own) {
+            let hint = "a publish with such an id is a duplicate until every queue has cancelled it, also";
+            complain("queue cancel", format_args!("{hint} {}; see --all-queues", other.group));
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// The queue that is named, or else all those of these logs.

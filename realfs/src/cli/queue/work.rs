@@ -344,6 +344,10 @@ impl Policy for CommandPolicy<'_> {
                 self.fail_if_set_aside(client)?;
                 return Err(error.into());
             }
+            // The client has waited for long already, and it can take the operator to end this.
+            NoJob::Error(Failure::Client(error)) if error.is(Code::Starting) && self.has_waited_enough() => {
+                return Err(error.into());
+            }
             NoJob::Error(Failure::Client(error)) => self.go_on_after(client, error)?,
             NoJob::Error(failure) => return Err(failure),
         }
@@ -506,7 +510,7 @@ impl<'a> CommandPolicy<'a> {
         Ok(())
     }
 
-    /// If the worker ended after a deletion, a service manager would start it again, and it would create the queue.
+    /// If the worker ended after a deletion, a service manager would start it again and again.
     fn await_queue(&mut self, client: &mut Client) -> Result<(), Failure> {
         let Args { group, no_create, at, .. } = self.args;
         let absence = self.shared.presence.explain(client);
