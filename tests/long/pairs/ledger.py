@@ -63,7 +63,7 @@ def unfinished(clients: Clients) -> list[str]:
             + none("jobs were not done by the worker", set(clients.jobs) - set(clients.done)))
 
 
-def check_all(addresses: str, writers: Sequence[Writer], clients: Clients, is_imported: bool) -> list[str]:
+def check_all(addresses: str, writers: Sequence[Writer], clients: Clients) -> list[str]:
     billed = read_committed(addresses, "billed")
     problems = [
         *check_round(addresses, writers, 0),
@@ -77,6 +77,6 @@ def check_all(addresses: str, writers: Sequence[Writer], clients: Clients, is_im
         *exactly_once("jobs", clients.jobs, read_log(addresses, "jobs").values()),
     ]
     for topic in ("replicated", "durable"):
-        promised = [it.value for it in answers(writers, topic) if is_imported or it.level == Level.REPLICATED]
+        promised = [it.value for it in answers(writers, topic)]
         problems += exactly_once(f"messages of {topic}", promised, read_log(addresses, topic).values())
-    return [f"{'after' if is_imported else 'before'} the import: {problem}" for problem in problems]
+    return problems

@@ -23,7 +23,7 @@ from machines import IS_DIRECT, PROGRAM, REPLICATE, Failure, Machine, Pair, now,
 import ledger
 from clients import Clients
 from plimsoll import Client, Level
-from writer import Writer, read_log
+from writer import Writer
 
 HOSTS = {"a": "10.0.1.2", "b": "10.0.2.2"}
 CLIENTS, STORE = "10.0.0.2", "10.0.0.3"
@@ -147,9 +147,8 @@ class Test:
         second.start()
         pair.settle(PATIENCE)
         with Client(pair.addresses) as client:
-            # The ledger looks for a message at once, whatever the broker's default is.
-            client.create("replicated", visible="durable")
-            client.create("durable", visible="durable")
+            client.create("replicated")
+            client.create("durable")
         self.replicating = {it: Writer(it, "replicated", Level.REPLICATED, 0.1) for it in pair.machines}
         self.durable = {it: Writer(it, "durable", Level.DURABLE, 0.05) for it in pair.machines}
         self.writers = [*self.replicating.values(), *self.durable.values()]
@@ -194,8 +193,10 @@ class Test:
                     self.await_service()
                     told += f"clients without the old primary after {now() - begun:.1f} s, "
             time.sleep(seconds)
-            if fault.takeover == "none" and not self.durable[primary].first_after(begun + seconds / 2 - 0.5):
-                raise Failure("the primary has not gone on at DURABLE")
+            if fault.takeover == "none":
+                must_go_on = IS_DIRECT or name != "cut-store"
+                if bool(self.durable[primary].first_after(begun + seconds / 2 - 0.5)) != must_go_on:
+                    raise Failure("the primary has not gone on" if must_go_on else "DURABLE without the store")
         healed = now()
         self.await_service()
         successor, _ = pair.settle(PATIENCE)
@@ -222,18 +223,12 @@ class Test:
         pair.until("the consumers end", lambda: not any(it.is_alive() for it in clients.consumers), PATIENCE)
         print("clients:", ", ".join(f"{name} {count}" for name, count in clients.progress().items()))
         print(f"{len(clients.aborted)} aborted bills, restarts of the transactional producer: {dict(clients.restarts)}")
-        problems += ledger.check_all(pair.addresses, self.writers, clients, is_imported=False)
-        durable = {it.value for it in ledger.answers(self.writers, "durable")}
-        lacking = durable - set(read_log(pair.addresses, "durable").values())
-        print(f"of {len(durable)} messages at DURABLE, {len(lacking)} need the import")
-        if IS_DIRECT and "set aside" in (status := plimsoll("status", "--address", pair.addresses)):
+        problems += ledger.check_all(pair.addresses, self.writers, clients)
+        if "set aside" in (status := plimsoll("status", "--address", pair.addresses)):
             problems.append(f"nothing was to be set aside: {status}")
-        for machine in pair.machines:
-            logging.info(plimsoll("set-aside", "list", "--data", str(machine.data)))
-            logging.info(plimsoll("set-aside", "import", "--data", str(machine.data), "--address", pair.addresses))
         for name, times in sorted(self.takeover_seconds.items()):
             print(f"{name:18} {len(times):2} times, median {statistics.median(times):4.1f} s, most {max(times):4.1f} s")
-        ledger.expect(problems + ledger.check_all(pair.addresses, self.writers, clients, is_imported=True))
+        ledger.expect(problems)
 
 
 def main(scratch: Path, rounds: int, seed: int) -> int:
