@@ -102,7 +102,7 @@ stories! {
     the_older_log_under_newer_groups(plain()) { GroupsNoEvidence => "P7" }
     the_index_of_another_life(indexed()) { SidecarBelieved => "P6" }
     the_topic_without_a_name(plain()) { NoTopicsForce => "P1" }
-    the_directory_that_was_only_found(plain()) { QueuesDirBelieved => "P15", QueuesDirNotForced => "P15" }
+    the_directory_that_was_only_found(plain()) { QueuesDirBelieved => "P8", QueuesDirNotForced => "P8" }
     the_name_that_came_back(plain()) { NameComesBack => "P8" }
     the_segment_that_came_back(Config { threshold_divisor: 4, ..plain() }) { MergeNameComesBack => "P8" }
     the_checkpoint_that_was_not_there_yet(Config { journal_bytes: 512, ..plain() }) { RemovalBeforeCheckpoint => "P15" }
