@@ -42,7 +42,8 @@ pub(super) fn sent(history: &mut History, op: &TransactionOp, sent: Moment) {
             }
         }
         TransactionOp::Step(number, TransactionStep::Abort) => history.kafka.all[number].is_abort_sent = true,
-        TransactionOp::Step(_, TransactionStep::AddLog(_) | TransactionStep::AddGroup(_)) => {}
+        TransactionOp::Step(number, TransactionStep::AddLog(log)) => history.kafka.all[number].added_logs.push(log),
+        TransactionOp::Step(_, TransactionStep::AddGroup(_)) => {}
     }
 }
 

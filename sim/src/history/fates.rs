@@ -80,7 +80,14 @@ impl History {
             || age_max_ms >= producer.timeout_ms
             || granted < self.kafka.last_break
             || self.may_lack_records(number)
+            || transaction.added_logs.iter().any(|log| self.has_returned(*log))
             || !self.excuses.must_check("P24", Excuse::HealedProducers.when(transaction.may_seem_cut))
+    }
+
+    /// Whether a stream was deleted, and continues its ids in a new log. That one lacks its records as after a purge.
+    fn has_returned(&self, log: usize) -> bool {
+        let topic = self.logs[log].topic;
+        self.logs[log + 1..].iter().any(|later| later.topic == topic && later.first > 0)
     }
 
     pub(crate) fn is_producers_file(&self, path: &str) -> bool {

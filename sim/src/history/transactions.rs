@@ -61,6 +61,8 @@ pub(crate) struct Transaction {
     /// The broker has not heard of it before this moment and this time.
     pub(crate) began: Moment,
     pub(crate) began_ms: i64,
+    /// The logs that it has asked to add, with or without a batch.
+    pub(crate) added_logs: Vec<usize>,
     pub(crate) batches: Vec<usize>,
     /// So many of them were acknowledged.
     pub(crate) acknowledged: usize,
