@@ -34,6 +34,8 @@ RULES = [
     "is a priority, and there can be",
     "which priorities would break",
     "which would break order=key",
+    # Whether an id is in use depends on earlier requests.
+    "has this id, and another key or value",
     # Only the broker knows its time zones, its cron patterns, and where a page of a list has ended.
     "is no time zone",
     "cron pattern",
