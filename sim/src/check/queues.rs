@@ -218,7 +218,7 @@ pub(super) fn held_max(history: &History, log: usize, queue: Queue) -> usize {
     };
     let kept = known.deliveries.iter().filter(|((_, offset), deliveries)| may_be_kept(*offset, deliveries));
     let jobs = known.taken.keys().chain(kept.map(|(job, _)| job));
-    BTreeSet::from_iter(jobs.filter(|(of, _)| *of == queue)).len()
+    BTreeSet::from_iter(jobs.filter(|(of, _)| *of == queue)).len() + known.unseen_leases.get(&queue).unwrap_or(&0)
 }
 
 /// Whether a client certainly has a job, which nothing has removed or finished.

@@ -91,6 +91,11 @@ pub(crate) fn interrupted(history: &mut History, moment: Moment) {
     history.process.has_lost_move |= sent.on_logs().any(|(_, op)| op.moves_group());
     for operation in &sent.call.operations {
         may_be_done(history, operation);
+        if let Operation::Log(log, LogOp::Queue(queue, QueueOp::Reserve { max, .. } | QueueOp::Claim { max, .. })) =
+            *operation
+        {
+            *history.logs[log].unseen_leases.entry(queue).or_default() += max as usize;
+        }
     }
     if sent.call.is_transaction {
         history.transactions.push(sent.call);

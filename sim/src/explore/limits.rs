@@ -13,8 +13,8 @@ impl World {
     /// A queue gets the limits in all partitions. Then workers want more jobs than these allow.
     pub(super) fn limit_a_queue(&mut self) -> Flow {
         self.recover_fully()?;
-        let live = self.history.live_logs();
-        let Some(first) = live.get(self.dice.below("log", live.len())).copied() else { return Ok(()) };
+        let choice = self.addressable_logs();
+        let Some(first) = choice.get(self.dice.below("log", choice.len())).copied() else { return Ok(()) };
         let queue = self.dice.pick("queue", &[Queue::Jobs, Queue::Stream, Queue::ByKey, Queue::Shared]);
         let logs = self.history.topic_of(first).logs.clone();
         let call = |log, op| Call::on_log(log, LogOp::Queue(queue, op));

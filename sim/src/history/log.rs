@@ -185,6 +185,8 @@ pub(crate) struct Log {
     pub(crate) deliveries: BTreeMap<(Queue, u64), Deliveries>,
     /// How many requests have asked each queue for jobs, and have not got a reply that lists them.
     pub(crate) unlisted_deliveries: BTreeMap<Queue, u64>,
+    /// How many jobs the reservations that got no reply have asked each queue for. Their leases can outlast a restart.
+    pub(crate) unseen_leases: BTreeMap<Queue, usize>,
     /// The highest position that each group has really reached and tried to commit.
     pub(crate) consumed: BTreeMap<Group, u64>,
     /// For each client: how far the ordered group was delivered to it.
