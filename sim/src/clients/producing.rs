@@ -70,6 +70,11 @@ impl Actor<'_> {
     /// A new batch with the id of an earlier one, of which no attempt is under way. Neither is repeated afterwards.
     fn with_id_of(&mut self, log: usize, earlier: usize) -> Option<usize> {
         let Batch { attempts: 1, acknowledged: Some(_), .. } = self.history.batches[earlier] else { return None };
+        // Two tombstones can differ in a header alone, and the broker takes that for a repeat.
+        let mut messages = self.history.batches[earlier].messages.clone();
+        if messages.all(|message| self.history.messages[message].content.value.is_empty()) {
+            return None;
+        }
         self.client.producer.streams.get_mut(&log)?.batches.retain(|batch| *batch != earlier);
         let batch = self.new_batch(log);
         self.history.batches[batch].id = Some(PublishId::TextOf(earlier));
