@@ -419,6 +419,10 @@ pub(crate) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
             Some("rejected by a share consumer") => known.shared.contains(&queue),
             Some(error) if is_given_up => error == format!("of-{offset}"),
             _ if known.rejected.contains_key(&(queue, offset)) && !known.may_be_reset(queue) => false,
+            // The release of a share consumer gives no reason, so that of an earlier delivery stays.
+            Some(error) if error.contains("timed out after") => {
+                history.timeouts_ms.contains_key(&queue) && known.shared.contains(&queue)
+            }
             Some(error) => error == format!("of-{offset}"),
             None => known.shared.contains(&queue),
         };
