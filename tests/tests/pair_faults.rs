@@ -25,11 +25,17 @@ const NOT_ENOUGH_REPLICAS: i64 = 19;
 struct Site {
     scratch: tempfile::TempDir,
     addresses: [String; 3],
+    /// What its brokers get beside the options of every pair.
+    options: &'static [&'static str],
 }
 
 impl Site {
     fn new() -> Site {
-        let site = Site { scratch: tempfile::tempdir().unwrap(), addresses: [(); 3].map(|()| lasting_address()) };
+        let site = Site {
+            scratch: tempfile::tempdir().unwrap(),
+            addresses: [(); 3].map(|()| lasting_address()),
+            options: &[],
+        };
         fs::create_dir(site.path("store")).unwrap();
         site
     }
@@ -45,7 +51,7 @@ impl Site {
     fn launch(&self, machine: usize, data: &Path) -> Broker {
         let (store, address) = (self.store(), &self.addresses[machine]);
         let args = ["--pair", &store, "--pair-listen", "127.0.0.1:0", "--listen", address, "--ballast-bytes", "0"];
-        Broker::launch(serve(injecting_binary(), data, &args), None)
+        Broker::launch(serve(injecting_binary(), data, &[&args, self.options].concat()), None)
     }
 
     /// The primary is machine 0, in the directory `one`.
@@ -127,7 +133,8 @@ fn flip_bit(path: &Path, position: usize) {
 
 #[test]
 fn p18_a_takeover_that_meets_a_damaged_object_leaves_the_place_to_the_primary_which_mends_it() {
-    let site = Site::new();
+    // Only then is a message in the store when it is answered, and does the standby have to read it there.
+    let site = Site { options: &["--replicate", "store"], ..Site::new() };
     let [first, mut second] = site.start(&site.path("two"));
     let messages = publish_large(&first, 3);
     flip_bit(&files_in(&site.path("store/content"))[0], 1_000);
