@@ -82,11 +82,12 @@ fn p16_a_text_id_stands_for_all_partitions_and_for_a_whole_batch_or_transaction(
 }
 
 #[test]
-fn p16_a_repeat_finds_its_text_id_after_the_topic_has_grown() {
+fn p16_a_repeat_finds_its_id_after_the_topic_has_grown() {
     let mut h = started(plain());
     ask(&mut h, "CREATE @t\n");
-    let jobs = (0..8).map(|job| format!("PUBN @t DURABLE 1 id=job-{job} key=k{job}\nv\n"));
-    let (jobs, answers) = (String::from_iter(jobs), String::from_iter((0..8).map(|job| format!("OK {job} DURABLE\n"))));
+    let options = |job| [format!("id=job-{job} key=k{job}"), format!("id=7:{job} key=k{job}"), format!("id=8:{job}")];
+    let jobs = String::from_iter((0..8).flat_map(options).map(|options| format!("PUBN @t DURABLE 1 {options}\nv\n")));
+    let answers = String::from_iter((0..24).map(|offset| format!("OK {offset} DURABLE\n")));
     assert_eq!(ask(&mut h, &jobs), answers);
     for partitions in [3, 7] {
         assert_eq!(ask(&mut h, &format!("ALTER @t partitions={partitions}\n")), "ALTERED t\n");

@@ -13,7 +13,7 @@ use crate::engine::api::Publish;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::format::producers::Id;
+use crate::engine::format::producers::{Id, is_of_text};
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
 use crate::engine::units::Offset;
@@ -50,15 +50,14 @@ impl Partitions {
     /// The index of the partition in which the id of this publish is in use.
     pub(super) fn partition_with_id(&mut self, topic: &str, publish: &Publish) -> Option<u32> {
         let id = publish.id?;
-        for other in Vec::from_iter(self.of_topic(topic).map(Partition::id)) {
-            let partition = self.get_mut(other).expect("it is in the topic");
-            partition.free_cancelled_ids();
-            partition.expire_id(id);
-            if partition.log().known(publish).is_some() {
-                return Some(partition.index());
+        if is_of_text(id) {
+            for other in Vec::from_iter(self.of_topic(topic).map(Partition::id)) {
+                let partition = self.get_mut(other).expect("it is in the topic");
+                partition.free_cancelled_ids();
+                partition.expire_id(id);
             }
         }
-        None
+        self.of_topic(topic).find(|partition| partition.log().known(publish).is_some()).map(Partition::index)
     }
 
     /// Call this before a client's publish is looked up in the partition `target`. Fails if the topic has its id for

@@ -7,7 +7,6 @@ use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::frame::log_number;
 use crate::engine::format::names;
-use crate::engine::format::producers::is_of_text;
 use crate::engine::io::PartitionId;
 use crate::engine::topic::{Topic, TopicDescription};
 use alloc::format;
@@ -175,14 +174,11 @@ impl Partitions {
         priority: u32,
         publish: &Publish,
     ) -> Result<String, RequestError> {
-        let has_priorities = self.priorities_of(topic) > 0;
-        // A repeat may name another priority, or come after a growth. Producers with numbers are spared the search.
-        if publish.id.is_some_and(|id| has_priorities || is_of_text(id))
-            && let Some(index) = self.partition_with_id(topic, publish)
-        {
+        // A repeat may name another priority, or come after a growth.
+        if let Some(index) = self.partition_with_id(topic, publish) {
             return Ok(names::partition(topic, index));
         }
-        if has_priorities {
+        if self.priorities_of(topic) > 0 {
             return Ok(names::partition(topic, priority));
         }
         let of_key = |key: &[u8]| (murmur2(key) & i32::MAX as u32) % count;
