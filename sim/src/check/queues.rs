@@ -218,7 +218,16 @@ pub(super) fn held_max(history: &History, log: usize, queue: Queue) -> usize {
     };
     let kept = known.deliveries.iter().filter(|((_, offset), deliveries)| may_be_kept(*offset, deliveries));
     let jobs = known.taken.keys().chain(kept.map(|(job, _)| job));
-    BTreeSet::from_iter(jobs.filter(|(of, _)| *of == queue)).len() + known.unseen_leases.get(&queue).unwrap_or(&0)
+    let seen = BTreeSet::from_iter(jobs.filter(|(of, _)| *of == queue).map(|(_, offset)| *offset));
+    let (mut unseen_max, mut end) = (0, 0);
+    for unseen in known.unseen_leases.iter().filter(|unseen| unseen.queue == queue) {
+        unseen_max += unseen.count;
+        end = end.max(unseen.below.unwrap_or_else(|| history.end_max(log)));
+    }
+    let may_be_unseen = |offset: &u64| {
+        !seen.contains(offset) && known.cells.may_be(Cell::Done(queue, *offset), NONE, history.process.started)
+    };
+    seen.len() + (known.first..end).filter(may_be_unseen).take(unseen_max).count()
 }
 
 /// Whether a client certainly has a job, which nothing has removed or finished.

@@ -14,6 +14,7 @@ use crate::history::call::{
     Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Moment, Operation, Outcome, QueueOp, Refusal, TopicOp,
 };
 use crate::history::log::Replicated;
+use crate::history::log::UnseenLeases;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
@@ -94,7 +95,7 @@ pub(crate) fn interrupted(history: &mut History, moment: Moment) {
         if let Operation::Log(log, LogOp::Queue(queue, QueueOp::Reserve { max, .. } | QueueOp::Claim { max, .. })) =
             *operation
         {
-            *history.logs[log].unseen_leases.entry(queue).or_default() += max as usize;
+            history.logs[log].unseen_leases.push(UnseenLeases { queue, count: max as usize, below: None });
         }
     }
     if sent.call.is_transaction {

@@ -9,9 +9,9 @@ use crate::clients::transactor::Transactor;
 use crate::clients::{self, codec_of};
 use crate::disk::{SimDisk, StateHash};
 use crate::excuse::Excuse;
+use crate::history::History;
 use crate::history::call::{Call, Moment, Outcome, Refusal};
 use crate::history::log::{RETAIN_MS, Retention};
-use crate::history::{History, ProcessConditions};
 use crate::promise::{Broken, Check, broken};
 use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::config::Config;
@@ -104,7 +104,7 @@ impl Clients {
         for client in 0..=KAFKA {
             requests::disconnected(&mut history, client);
         }
-        history.process = ProcessConditions { started: history.tick(), ..ProcessConditions::default() };
+        history.begin_process();
         let (transactor, has_page_cache) = (self.transactor.clone(), self.has_page_cache && !power_lost);
         Clients { history, transactor, has_page_cache, ..Clients::default() }
     }

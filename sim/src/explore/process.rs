@@ -6,7 +6,6 @@ use crate::check::schedules;
 use crate::check::survival::{self, DroppedMessage, Survival};
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
-use crate::history::ProcessConditions;
 use crate::history::call::Moment;
 use crate::machine::{Condition, Ended};
 use crate::trace::Lane;
@@ -128,7 +127,7 @@ impl World {
             (None, _) => Phase::RecoveryOfRecovery,
         };
         self.process = ProcessState::default();
-        self.history.process = ProcessConditions { started: self.history.tick(), ..ProcessConditions::default() };
+        self.history.begin_process();
         self.history.process.fenced_before = self.history.generations_told.values().copied().max().unwrap_or(0);
         (self.history.generation, self.history.sole_member) = (None, None);
         self.note_lost_history();

@@ -100,6 +100,16 @@ pub(crate) struct Lease {
     pub(crate) awaits_client: bool,
 }
 
+/// What a reservation that got no reply may have. Its leases can outlast a restart, but not their jobs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct UnseenLeases {
+    pub(crate) queue: Queue,
+    /// How many jobs it has asked for.
+    pub(crate) count: usize,
+    /// The jobs are below this offset. `None`: its process runs, and may still carry it out.
+    pub(crate) below: Option<u64>,
+}
+
 /// What the replies have said about the deliveries of a job.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Deliveries {
@@ -185,8 +195,7 @@ pub(crate) struct Log {
     pub(crate) deliveries: BTreeMap<(Queue, u64), Deliveries>,
     /// How many requests have asked each queue for jobs, and have not got a reply that lists them.
     pub(crate) unlisted_deliveries: BTreeMap<Queue, u64>,
-    /// How many jobs the reservations that got no reply have asked each queue for. Their leases can outlast a restart.
-    pub(crate) unseen_leases: BTreeMap<Queue, usize>,
+    pub(crate) unseen_leases: Vec<UnseenLeases>,
     /// The highest position that each group has really reached and tried to commit.
     pub(crate) consumed: BTreeMap<Group, u64>,
     /// For each client: how far the ordered group was delivered to it.

@@ -380,6 +380,17 @@ impl History {
             .flat_map(|batch| &self.messages[batch.messages.clone()])
     }
 
+    /// A broker starts. No earlier request can be carried out any more.
+    pub(crate) fn begin_process(&mut self) {
+        self.process = ProcessConditions { started: self.tick(), ..ProcessConditions::default() };
+        for log in 0..self.logs.len() {
+            let end = self.end_max(log);
+            for unseen in &mut self.logs[log].unseen_leases {
+                unseen.below.get_or_insert(end);
+            }
+        }
+    }
+
     /// The log can't be longer.
     pub(crate) fn end_max(&self, log: usize) -> u64 {
         let known = self.logs[log].entries.keys().next_back().map_or(self.logs[log].first, |last| last + 1);
