@@ -75,6 +75,46 @@ fn p21_a_worker_that_has_lost_its_lease_publishes_nothing() {
     assert_eq!(transact(&mut h, other, "PUB @out DURABLE other\nCONFIRM q 0\n"), "COMMITTED DURABLE 0 1\n");
 }
 
+/// A connection that has fetched `a` and `b` in the group `g`.
+fn with_two_fetched() -> (Harness, ConnectionId) {
+    let mut h = started(plain());
+    ask(&mut h, "PUB DURABLE a\nPUB DURABLE b\nPUB DURABLE c\n");
+    let reader = h.connect();
+    assert_eq!(h.ask(reader, b"FETCH g 2 0\n"), "MSG 0 a\nMSG 1 b\nEND 2\n");
+    (h, reader)
+}
+
+#[test]
+fn p6_after_a_refused_transaction_a_group_delivers_what_is_not_acknowledged() {
+    let too_large = format!("PUB DURABLE {}\n", "x".repeat(plain().publish_batch_bytes_max as usize));
+    for wrong in ["PUB @missing DURABLE x\n", "PUB REPLICATED x\n", "PUB NO_LEVEL x\n", &too_large] {
+        let (mut h, reader) = with_two_fetched();
+        // The first ACK is not stored yet when the FETCH runs.
+        let requests = format!("ACK g 0\n{}FETCH g 1 0\nFETCH g 1 0\n", tx(&format!("{wrong}ACK g 1\n")));
+        let replies = h.ask(reader, requests.as_bytes());
+        let lines = Vec::from_iter(replies.lines());
+        assert!(lines[1].starts_with("ERR "), "{replies}");
+        assert_eq!(lines[2..], ["MSG 1 b", "END 1", "MSG 2 c", "END 1"]);
+    }
+}
+
+#[test]
+fn p6_a_refused_transaction_can_be_repeated_without_a_fetch() {
+    let (mut h, reader) = with_two_fetched();
+    let body = "PUB @out DURABLE x\nACK g 1\n";
+    assert!(transact(&mut h, reader, body).starts_with("ERR NO_TOPIC"));
+    ask(&mut h, "CREATE @out\n");
+    assert_eq!(transact(&mut h, reader, body), "COMMITTED DURABLE 0 2\n");
+    assert_eq!(h.ask(reader, b"FETCH g 9 0\n"), "MSG 2 c\nEND 1\n");
+}
+
+#[test]
+fn p6_a_refused_transaction_without_an_ack_repeats_no_delivery() {
+    let (mut h, reader) = with_two_fetched();
+    assert!(transact(&mut h, reader, "PUB @missing DURABLE x\n").starts_with("ERR NO_TOPIC"));
+    assert_eq!(h.ask(reader, b"FETCH g 9 0\n"), "MSG 2 c\nEND 1\n");
+}
+
 #[test]
 fn p21_the_next_holder_of_a_group_does_not_repeat_a_transaction_that_is_being_forced() {
     let (mut h, first) = with_a_job(plain());

@@ -36,7 +36,7 @@ impl<C: engine::wire::Codec> Adapter<C> {
                 self.script = Some(script);
                 Next::Answered(Vec::new())
             }
-            EngineNext::Refused(error) => Next::Refused(self.narrow(error)),
+            EngineNext::Refused(error) | EngineNext::RefusedTransaction(error) => Next::Refused(self.narrow(error)),
             EngineNext::Broken(error) => Next::Broken(self.narrow(error)),
         }
     }

@@ -41,8 +41,6 @@ requests! {
     /// After an error that [`Error::is_indeterminate`], all parts were done or none. A broker that is too old for transactions gets
     /// nothing of it: that is [`Error::Request`].
     ///
-    /// If it acknowledges messages and is refused, the next `fetch` connects again, and delivers those once more.
-    ///
     /// A transaction with an id is repeated after a lost reply, as in `store`.
     fn commit(level: Level, transaction: &Transaction) -> Committed {
         commit(level.max(Level::Durable), transaction)
@@ -81,7 +79,6 @@ impl<T: Transport> Session<T> {
             if self.is_starting(&reply, deadline).await {
                 continue;
             }
-            self.note_acks(transaction, reply.is_ok());
             return match reply {
                 Ok(Committed { level, results, duplicate, .. }) if level < asked.least() => {
                     Err(Error::CommittedBelowLevel { asked, level, results, duplicate })
@@ -90,18 +87,6 @@ impl<T: Transport> Session<T> {
                     Err(Error::Disconnected { address: self.current_address().to_owned(), detail: error.to_string() })
                 }
                 reply => reply,
-            };
-        }
-    }
-
-    fn note_acks(&mut self, transaction: &Transaction, is_committed: bool) {
-        // A consumer with a name always fetches from the committed offset.
-        let is_needed = self.reconnects && self.options.consumer.is_none();
-        let Some(connection) = self.connection.as_mut().filter(|it| is_needed && !it.is_named) else { return };
-        for ack in &transaction.acks {
-            match is_committed {
-                true => connection.refused_acks.remove(ack),
-                false => connection.refused_acks.insert(ack.clone()),
             };
         }
     }

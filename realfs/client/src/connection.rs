@@ -4,7 +4,6 @@ use crate::error::{Code, Error};
 use crate::socket::LINE_BYTES_MAX;
 use crate::transport::{Moved, Transport};
 use crate::wire::{Inbox, expect_reply, words};
-use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
@@ -32,10 +31,6 @@ pub(crate) struct Connection<T> {
     pub(crate) has_transactions: bool,
     /// The broker has enabled the feature `partitions`.
     pub(crate) has_partitions: bool,
-    /// `consume_as` has given the consumer a name.
-    pub(crate) is_named: bool,
-    /// The acknowledgements of transactions that were refused, and have not been committed since.
-    pub(crate) refused_acks: BTreeSet<Vec<u8>>,
     /// So many of the next replies are those to [`Connection::introduce`].
     unanswered_enables: usize,
 }
@@ -54,8 +49,6 @@ impl<T: Transport> Connection<T> {
             abandoned: None,
             has_transactions: false,
             has_partitions: false,
-            is_named: false,
-            refused_acks: BTreeSet::new(),
             unanswered_enables: 0,
         }
     }

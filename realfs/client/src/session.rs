@@ -541,11 +541,7 @@ impl<T: Transport> Session<T> {
         if !(self.fails_over && verb == "READ") {
             self.drop_if_closed();
         }
-        // This connection would skip the messages of a refused transaction, and the next ack would cover them.
-        if verb == "FETCH" && self.connection.as_ref().is_some_and(|connection| !connection.refused_acks.is_empty()) {
-            self.disconnect();
-        }
-        self.connected_for(STATEFUL.contains(&verb)).await?.is_named |= verb == "CONSUMER";
+        self.connected_for(STATEFUL.contains(&verb)).await?;
         self.send_now(&request).await;
         Ok(())
     }

@@ -22,8 +22,6 @@ pub struct Transaction {
     has_publish: bool,
     /// It relies on what was delivered to a consumer.
     pub(crate) settles: bool,
-    /// Its acknowledgements, as they are sent.
-    pub(crate) acks: Vec<Vec<u8>>,
     pub(crate) has_positions: bool,
     /// The first part that could not be encoded: its index, and why.
     mistake: Option<(usize, Error)>,
@@ -148,11 +146,7 @@ impl Transaction {
     ) -> &mut Transaction {
         let words: Vec<_> = [Word::Name(group)].into_iter().chain(messages).collect();
         self.settles = true;
-        let begin = self.body.len();
         let added = encode_request(&mut self.body, verb, topic, &words);
-        if verb == "ACK" {
-            self.acks.push(self.body[begin..].to_vec());
-        }
         self.count(added)
     }
 

@@ -144,6 +144,11 @@ pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &OpenReque
     queues::count_deliveries(history, sent, outcomes, disks.primary)?;
     if sent.call.is_transaction && !matches!(outcomes[0], Outcome::Refused(_)) {
         history.transactions.push(sent.call.clone());
+    } else if sent.call.is_transaction && sent.on_logs().any(|(_, op)| matches!(op, LogOp::Commit { .. })) {
+        // Its next deliveries begin at the committed offsets (P6).
+        for log in &mut history.logs {
+            log.fetched.remove(&sent.client);
+        }
     }
     Ok(())
 }

@@ -69,6 +69,8 @@ pub(crate) struct Usage {
     pub(crate) unforced: OrderedMap<PartitionId, Offset>,
     /// The ordered groups that it holds, without those of a named consumer.
     pub(crate) groups: Vec<(PartitionId, String)>,
+    /// How many of its transactions that may have had an ACK were refused (`partition/cursor.rs`).
+    pub(crate) refused_transactions: u64,
     /// The journals of the work queues from which it has reserved messages.
     pub(crate) queues: OrderedSet<LogKey>,
     /// The connections with the same number belong to one process, so one job can end them all.

@@ -2,6 +2,8 @@
 //!
 //! When a connection first fetches, delivery starts at the committed offset. On the same connection it continues after
 //! the last delivered message. On the next connection it starts again at the committed offset (P6).
+//! It also goes back after a refused transaction with an ACK. The work of that transaction is undone, and the next ACK
+//! would cover its messages.
 //!
 //! To a named consumer each delivery starts at the first message that it has not acknowledged. It can change its connection at
 //! any time, and the reply to its last FETCH may be lost with the old one. If delivery went on behind that reply, an ACK of
@@ -38,6 +40,8 @@ pub(super) struct Holder {
     /// Everything from the committed offset up to here was sent to this consumer.
     next: Offset,
     hint: Option<Hint>,
+    /// How many refused transactions its connection had at its last FETCH.
+    refused_transactions: u64,
 }
 
 impl Holder {
@@ -241,7 +245,21 @@ impl Group {
     pub(super) fn hold(&mut self, caller: &Caller, active: Instant) {
         assert!(self.holder.is_none(), "one consumer at a time holds a group (P6)");
         let (consumer, caller) = (caller.consumer(), caller.clone());
-        self.holder = Some(Holder { consumer, caller, fetch: None, active, next: self.committed, hint: None });
+        let (next, refused_transactions) = (self.committed, caller.usage().refused_transactions);
+        self.holder = Some(Holder { consumer, caller, fetch: None, active, next, hint: None, refused_transactions });
+    }
+
+    /// Call this before a FETCH, and not at the refusal: until then the holder can repeat its transaction.
+    pub(super) fn go_back_if_refused(&mut self) {
+        let acknowledged = self.acknowledged();
+        let Some(holder) = &mut self.holder else { return };
+        let refused_transactions = holder.caller.usage().refused_transactions;
+        let is_refused = holder.refused_transactions != refused_transactions;
+        holder.refused_transactions = refused_transactions;
+        // A named consumer always gets what it has not acknowledged.
+        if is_refused && !matches!(holder.consumer, Consumer::Named(_)) && holder.next > acknowledged {
+            (holder.next, holder.hint) = (acknowledged, None);
+        }
     }
 
     pub(super) fn release(&mut self) -> Option<Holder> {

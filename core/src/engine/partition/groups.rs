@@ -186,7 +186,9 @@ impl Groups {
             self.store_for_fetch(cx, topic, name);
             return Ok(Outcome::wait([WakeCondition::Group(topic.id())]));
         }
-        let (next, hint) = self.by_name[name].next_delivery().expect("just held");
+        let group = self.by_name.get_mut(name).expect("just held");
+        group.go_back_if_refused();
+        let (next, hint) = group.next_delivery().expect("just held");
         if topic.log.skip_hidden(next) >= limit {
             if fetch.wait_ms == 0
                 && !topic.is_paused(name)

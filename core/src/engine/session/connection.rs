@@ -81,6 +81,8 @@ pub(super) struct Session {
     codec: Option<Box<dyn Codec>>,
     replies: Replies,
     scripts: Scripts,
+    /// The number of its last transaction that may have an ACK. No later request runs before it has begun or is refused.
+    last_with_ack: Option<u64>,
     stage: CloseStage,
     /// It is closed because it has taken too much memory.
     is_evicted: bool,
@@ -123,6 +125,7 @@ impl Session {
             codec: None,
             replies: Replies::default(),
             scripts: Scripts::default(),
+            last_with_ack: None,
             stage: CloseStage::Open,
             is_evicted: false,
             drops_refusals: false,
@@ -276,6 +279,13 @@ impl Session {
         OperationId { connection: self.caller.connection(), request: self.replies.open(form) }
     }
 
+    /// The same for a transaction that may have an ACK.
+    pub(super) fn open_for_ack(&mut self) -> OperationId {
+        let id = self.open(None);
+        self.last_with_ack = Some(id.request);
+        id
+    }
+
     #[inline]
     pub(super) fn operation(&self, id: OperationId, is_for_streams: bool) -> Operation {
         Operation {
@@ -376,6 +386,9 @@ impl Session {
     pub(super) fn deliver(&mut self, number: u64, output: &Output) -> bool {
         // Only a client that has sent something has operations, so it has a codec.
         let Some(codec) = self.codec.as_deref() else { return false };
+        if matches!(output, Output::Refused(_)) && self.last_with_ack == Some(number) {
+            self.caller.usage().refused_transactions += 1;
+        }
         match output {
             _ if self.has_scripts() && self.scripts.has(number) => {
                 if !self.scripts.deliver(number, output) {

@@ -133,6 +133,7 @@ impl Turn {
         self.work = meter::REQUEST + meter::bytes(before - session.input_bytes());
         let id = match &mut self.next {
             Next::NeedMore => return NextInput::End { is_cut_short: false },
+            Next::Request(Request::Transaction(transaction)) if transaction.has_ack() => session.open_for_ack(),
             Next::Request(_) => session.open(None),
             Next::InForm(_, form) => session.open(Some(form.clone())),
             Next::Script(_) => {
@@ -149,6 +150,10 @@ impl Turn {
             }
             Next::Refused(error) => {
                 cx.outbox.refuse(session.open(None), error.clone());
+                return NextInput::Answered;
+            }
+            Next::RefusedTransaction(error) => {
+                cx.outbox.refuse(session.open_for_ack(), error.clone());
                 return NextInput::Answered;
             }
             Next::Broken(error) => {

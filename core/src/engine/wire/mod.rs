@@ -158,6 +158,8 @@ pub(crate) enum Next {
     Script(Script),
     /// A request with an error. The next request follows it.
     Refused(RequestError),
+    /// The same for a transaction. It may have had an ACK (P6).
+    RefusedTransaction(RequestError),
     /// An error after which the codec can't find the next request. Send the error and close the connection.
     Broken(RequestError),
 }

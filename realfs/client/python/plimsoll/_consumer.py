@@ -45,8 +45,6 @@ class Consumer:
         self._turns: WeakValueDictionary[bytes, Semaphore] = WeakValueDictionary()
         self._released: set[Group] = set()
         """Groups that had unsettled deliveries on a lost connection, and whose caller has not been told."""
-        self._refused: set[Group] = set()
-        """Groups whose acknowledgement was part of a transaction that the broker has refused since their last fetch."""
 
     def close(self) -> None:
         for session in self._sessions:
@@ -65,11 +63,7 @@ class Consumer:
             # Without a name, deliveries belong to the connection of their group.
             raise ValueError("a transaction for several groups or work queues needs a client with a name: pass consumer=")
         session = self._session(request.group)
-        try:
-            committed = yield from self._exchange(session, (yield from session.connect(since)), request.group, request)
-        except Refused:
-            self._refused.update(group for group, part in settling if part.verb == b"ACK")
-            raise
+        committed = yield from self._exchange(session, (yield from session.connect(since)), request.group, request)
         for group, part in settling:
             if not committed.duplicate and (link := self._session(group).link) is not None:
                 link.held.update(group, part, None)
@@ -81,9 +75,6 @@ class Consumer:
         group = sample.group
         assert group is not None
         session = self._session(group)
-        if group in self._refused:
-            self._refused.discard(group)
-            self._deliver_again(session, group)
         return (yield from self._wait(session, sample, lambda link, ms: self._exchange(session, link, group, request(ms)), wait_ms))
 
     def read(self, topic: str | None, first: Target, max: int, wait_ms: int) -> Steps[Deliveries]:
@@ -96,14 +87,6 @@ class Consumer:
             return session.exchange(link, requests.read(topic, first, max, ms))
 
         return (yield from self._wait(session, sample, once, wait_ms))
-
-    def _deliver_again(self, session: Session, group: Group) -> None:
-        """The next fetch on this link would skip what is not acknowledged, and its ack would cover that."""
-        link = session.link
-        # With a name, each fetch begins at the committed offset.
-        if self._connector.options.consumer is None and link is not None and group in link.held.groups():
-            link.held.forget(group)
-            link.close("a transaction was refused")
 
     def _session(self, group: Group) -> Session:
         if group not in self._assigned:

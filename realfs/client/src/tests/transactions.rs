@@ -43,36 +43,6 @@ fn each_part_has_a_result_and_the_broker_is_asked_once() {
 }
 
 #[test]
-fn p6_after_a_refused_commit_the_next_fetch_begins_at_the_committed_offset() {
-    const ACK: &str = "TX DURABLE 8\nACK g 9\n\n";
-    let (address, thread) = broker(vec![
-        expect(ASK),
-        reply(YES),
-        expect(ACK),
-        reply("ERR DISK_FULL no room\n"),
-        expect(ACK),
-        reply("COMMITTED DURABLE 10\n"),
-        expect("FETCH g 1 0\n"),
-        reply("END 0\n"),
-        expect(ACK),
-        reply("ERR DISK_FULL no room\n"),
-        Hangup,
-        expect("FETCH g 1 0\n"),
-        reply("END 0\n"),
-    ]);
-    let (mut client, mut ack) = (connect(&address), Transaction::new());
-    ack.ack(None, "g", 9);
-    for is_repeated in [true, false] {
-        assert!(client.commit(Level::Durable, &ack).unwrap_err().is(Code::DiskFull));
-        if is_repeated {
-            client.commit(Level::Durable, &ack).unwrap();
-        }
-        assert!(client.fetch(None, "g", 1, 0, false).is_ok());
-    }
-    thread.join().unwrap();
-}
-
-#[test]
 fn p21_an_older_broker_gets_no_part_and_neither_does_a_mistake_send_one() {
     let (address, thread) = broker(vec![
         expect(ASK),

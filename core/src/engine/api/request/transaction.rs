@@ -143,6 +143,10 @@ impl Transaction {
         Err(RequestError::new(Code::TooLarge, sentence))
     }
 
+    pub(crate) fn has_ack(&self) -> bool {
+        self.parts.iter().any(|part| matches!(part, Request::Group { command: GroupCommand::Ack { .. }, .. }))
+    }
+
     pub(crate) fn publishes(&self) -> impl Iterator<Item = &Publish> {
         self.parts.iter().filter_map(|part| Some(part.as_publish()?.0))
     }

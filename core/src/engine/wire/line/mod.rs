@@ -237,7 +237,7 @@ impl LineCodec {
                         self.state = State::Broken;
                         return Next::Broken(transaction::cut_off());
                     }
-                    return self.parts(level, &body).map_or_else(Next::Refused, Next::Request);
+                    return self.parts(level, &body).map_or_else(Next::RefusedTransaction, Next::Request);
                 }
                 State::Body { .. } => {
                     let State::Body { awaited, length } = mem::replace(&mut self.state, LINE_BEGINS) else {
@@ -377,7 +377,8 @@ impl LineCodec {
             self.state = State::Broken;
             return Some(Next::Broken(verb.no_length()));
         };
-        let awaited = if verb.name != transaction::VERB.name {
+        let is_transaction = verb.name == transaction::VERB.name;
+        let awaited = if !is_transaction {
             let awaited = PendingPublish::read(words, length, &self.limits, &mut self.last_topic);
             awaited.map(|awaited| State::Body { awaited: Box::new(awaited), length })
         } else if mem::take(&mut self.quiet) {
@@ -394,7 +395,7 @@ impl LineCodec {
             }
             Err(error) => {
                 self.state = State::RefusedBody { verb, left: length };
-                Some(Next::Refused(error))
+                Some(if is_transaction { Next::RefusedTransaction(error) } else { Next::Refused(error) })
             }
         }
     }
@@ -415,7 +416,7 @@ impl LineCodec {
             let next = (!input.is_empty()).then(|| inner.next_with_reply(&mut input));
             Some(match next? {
                 _ if inner.quiet => Err(RequestError::new(Code::BadRequest, "a part can't be QUIET")),
-                Next::Refused(error) => Err(error),
+                Next::Refused(error) | Next::RefusedTransaction(error) => Err(error),
                 next => Ok(next),
             })
         })
