@@ -95,9 +95,9 @@ pub(crate) struct Args {
     /// The priority of every message, if the topic has priorities. Work queues deliver the highest first
     #[arg(long, value_name = "N", default_value_t = 0)]
     priority: u32,
-    /// An id for one message, such as order-17. A message with an id that its partition remembers is a duplicate and is
-    /// not stored, whatever its value. It remembers the last 100,000 for a day (dedup-texts, dedup-age). A key chooses
-    /// the partition, so repeat the key too
+    /// An id for one message, such as order-17. If the topic remembers it, the same key and value are a duplicate and
+    /// are not stored, and others are refused. It remembers the last 100,000 for a day (dedup-texts, dedup-age), and
+    /// those of unfinished jobs
     #[arg(long, value_name = "TEXT", conflicts_with_all = ["producer", "once", "batch"], value_parser = clap::builder::NonEmptyStringValueParser::new())]
     id: Option<String>,
     /// Publish batches of this many messages. The broker stores all messages of a batch or none. A batch has fewer messages if the input

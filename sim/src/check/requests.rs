@@ -13,8 +13,7 @@ use crate::feature::Feature;
 use crate::history::call::{
     Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Moment, Operation, Outcome, QueueOp, Refusal, TopicOp,
 };
-use crate::history::log::Replicated;
-use crate::history::log::UnseenLeases;
+use crate::history::log::{Replicated, UnseenLeases};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};

@@ -81,7 +81,7 @@ pub(super) struct Session {
     codec: Option<Box<dyn Codec>>,
     replies: Replies,
     scripts: Scripts,
-    /// The number of its last transaction that may have an ACK. No later request runs before it has begun or is refused.
+    /// The number of its last transaction that may have an ACK. Later requests wait until it has begun or is refused.
     last_with_ack: Option<u64>,
     stage: CloseStage,
     /// It is closed because it has taken too much memory.
