@@ -18,6 +18,8 @@ RULES = [
     "each with its own offsets and groups",
     # So does the least number of partitions.
     "their number can only grow",
+    # Their greatest number depends on the broker's settings.
+    "that --max-topics allows",
     # An offset is refused with `extend` only if the queue exists already.
     "extend needs start, end or time",
     # The clock decides where a queue can begin.
