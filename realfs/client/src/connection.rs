@@ -68,6 +68,12 @@ impl<T: Transport> Connection<T> {
         self.unanswered_enables > 0
     }
 
+    /// The bytes of the callers' replies that have come. The beginning of the reply to an introduction is none of them:
+    /// it is taken out of the inbox when it is complete.
+    pub(crate) fn replies(&self) -> &[u8] {
+        if self.awaits_enabled() { &[] } else { self.inbox.unused() }
+    }
+
     /// Call this when `bytes` were received into the room of the inbox.
     fn received(&mut self, bytes: usize) {
         self.inbox.received(bytes);

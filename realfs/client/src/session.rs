@@ -519,7 +519,7 @@ impl<T: Transport> Session<T> {
         let connection = self.connection.as_mut().expect("the request was sent on this connection");
         self.parser.clear();
         loop {
-            match self.parser.advance(connection.inbox.unused())? {
+            match self.parser.advance(connection.replies())? {
                 Progress::NeedMore => connection.fill(timeout).await?,
                 Progress::Whole(bytes) => {
                     connection.lent = bytes;

@@ -21,6 +21,8 @@ enum Step {
     Send(Vec<u8>),
     /// Send these bytes one at a time.
     Trickle(Vec<u8>),
+    /// Give the client time to receive what was sent.
+    Pause,
     /// Close the connection and accept the next one.
     Hangup,
     /// Send nothing until the client closes the connection.
@@ -51,6 +53,7 @@ fn broker(script: Vec<Step>) -> (String, JoinHandle<()>) {
                 }
                 Send(bytes) => stream.write_all(&bytes).unwrap(),
                 Trickle(bytes) => bytes.iter().for_each(|byte| stream.write_all(&[*byte]).unwrap()),
+                Pause => thread::sleep(Duration::from_millis(20)),
                 Hangup => {
                     stream.shutdown(Shutdown::Both).unwrap();
                     stream = listener.accept().unwrap().0;
@@ -473,6 +476,22 @@ fn a_publisher_repeats_after_a_lost_reply_only_with_retry() {
     assert!(summary.unknown >= 1);
     let _unblock_accept = TcpStream::connect(&address);
     thread.join().unwrap();
+}
+
+#[test]
+fn the_reply_to_a_feature_may_come_in_pieces_ahead_of_messages() {
+    for (messages, count) in [("END 0\n", 0), ("MSG 0 a\nMSG 1 b\nEND 2\n", 2)] {
+        let replies = format!("ENABLED guarded-queues\n{messages}");
+        for split in 1..replies.len() {
+            let (first, second) = replies.split_at(split);
+            let request = expect("ENABLE guarded-queues\nRESERVE q 2 0 1000\n");
+            let (address, thread) = broker(vec![request, reply(first), Pause, reply(second)]);
+            let mut client = Client::connect(&address, Options::default()).unwrap();
+            let jobs = client.reserve(None, "q", 2, 0, 1000, false).unwrap();
+            assert_eq!(jobs.iter().count(), count, "{first:?}");
+            thread.join().unwrap();
+        }
+    }
 }
 
 #[test]
