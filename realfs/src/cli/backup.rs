@@ -20,9 +20,9 @@ pub(super) use copy::{Copier, DirectoryContents, Pace, cannot, force_dir, held_i
 
 use super::connection::Connection;
 use super::failure::{Failure, complain, exit_code, output};
+use super::offline::{Access, Offline};
 use super::progress::{self, Unit};
 use super::values::bytes;
-use super::verify::offline::{Access, Offline};
 use crate::calls;
 use crate::owner::Owner;
 use crate::server::mounts;

@@ -1,6 +1,6 @@
 //! Reads the commit log for the commands that read the files of topics themselves. After a kill, durable messages can be there alone.
 
-use super::verify::{Access, Offline};
+use super::offline::{Access, Offline};
 use plimsoll_core::engine::damage::repair::{RecordReader, Records};
 use std::path::Path;
 

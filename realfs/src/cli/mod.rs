@@ -24,6 +24,7 @@ mod hints;
 mod import;
 mod job;
 mod job_error;
+mod offline;
 mod pair;
 mod pair_command;
 mod partitions;

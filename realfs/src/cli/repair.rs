@@ -4,8 +4,8 @@ mod copy;
 mod heal;
 
 use super::failure::{complain, output};
+use super::offline::{Access, Offline};
 use super::progress::{self, Unit};
-use super::verify::offline::{Access, Offline};
 use super::verify::shown_name;
 use crate::{escape, exit};
 use plimsoll_core::engine::damage::repair::{

@@ -1,14 +1,12 @@
 //! `plimsoll verify`: checks a data directory as recovery does, without changing it.
 
-pub(crate) mod offline;
-
 use super::backup::backups;
 use super::failure::{complain, output};
+use super::offline::{Access, Offline};
 use super::progress::{self, Unit};
 use super::table::Table;
 use crate::{escape, exit};
 use indicatif::HumanBytes;
-pub(super) use offline::{Access, Offline};
 use plimsoll_core::engine::effect::HaltKind;
 use plimsoll_core::engine::format::{layout, names};
 use plimsoll_core::engine::recovery::Inspector;

@@ -1,8 +1,8 @@
 //! Reads a copy back, so that nobody relies on a backup that is damaged.
 
 use super::super::failure::Failure;
+use super::super::offline::{Access, Offline};
 use super::super::progress::{self, Unit};
-use super::super::verify::{Access, Offline};
 use super::copy::Pace;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::recovery::{Inspector, missing_partitions};

@@ -1,8 +1,8 @@
 //! A data directory that no broker uses, and the logs that a topic has there.
 
 use crate::cli::commit_log::records_in;
+use crate::cli::offline::{Access, open_unused};
 use crate::cli::partitions::Log;
-use crate::cli::verify::offline::{Access, open_unused};
 use plimsoll_core::engine::damage::repair::Records;
 use plimsoll_core::engine::format::topic_file::TopicToml;
 use plimsoll_core::engine::format::{layout, names};

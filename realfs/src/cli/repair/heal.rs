@@ -1,7 +1,7 @@
 //! Lets the core fetch from the copies of a directory what they have whole. The copies are only read.
 
 use crate::cli::backup::backups;
-use crate::cli::verify::offline::{Access, Offline};
+use crate::cli::offline::{Access, Offline};
 use crate::server::is_address;
 use crate::server::store::Store;
 use plimsoll_core::effect::EffectId;

@@ -19,7 +19,7 @@ use std::time::Instant;
 
 /// What may happen to the data directory.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::cli) enum Access {
+pub(super) enum Access {
     /// It is only read. Others may read it too.
     Read,
     /// It is changed. Nobody else may use it.
@@ -27,7 +27,7 @@ pub(in crate::cli) enum Access {
 }
 
 /// An open data directory that no broker uses.
-pub(in crate::cli) struct Offline {
+pub(super) struct Offline {
     root: OwnedFd,
     access: Access,
     /// A lock, so that no broker starts meanwhile. `None` if there is no lock file.
@@ -45,7 +45,7 @@ impl Offline {
     ///
     /// # Errors
     /// One sentence: the directory is in use, or can't be read.
-    pub(in crate::cli) fn open(path: &Path, access: Access) -> Result<Offline, String> {
+    pub(super) fn open(path: &Path, access: Access) -> Result<Offline, String> {
         let (root, lock) = open_unused(path, access, "stop that first, or look at a copy")?;
         Ok(Offline { root, access, _lock: lock, files: BTreeMap::new(), created: BTreeMap::new(), current: None })
     }
@@ -54,12 +54,12 @@ impl Offline {
     ///
     /// # Errors
     /// One sentence: this is not a data directory, its format is unknown, or it can't be used.
-    pub(in crate::cli) fn run<T>(self, tool: Tool<T>, progress: &mut dyn FnMut(&str, usize)) -> Result<T, String> {
+    pub(super) fn run<T>(self, tool: Tool<T>, progress: &mut dyn FnMut(&str, usize)) -> Result<T, String> {
         self.run_with_copies(tool, progress, &mut |_, _, _| None)
     }
 
     /// As [`Offline::run`]. `on_copy` carries out the effects on copies.
-    pub(in crate::cli) fn run_with_copies<T>(
+    pub(super) fn run_with_copies<T>(
         mut self,
         mut tool: Tool<T>,
         progress: &mut dyn FnMut(&str, usize),
@@ -92,7 +92,7 @@ impl Offline {
     }
 
     /// Carries out an effect. `None` for an effect that has no completion.
-    pub(in crate::cli) fn perform(&mut self, effect: &Effect) -> Option<Result<Outcome, IoError>> {
+    pub(super) fn perform(&mut self, effect: &Effect) -> Option<Result<Outcome, IoError>> {
         Some(match effect {
             Effect::List { dir } => match calls::list(self.root.as_fd(), dir) {
                 Ok(entries) => Ok(Outcome::Listed(entries)),
@@ -175,7 +175,7 @@ impl Offline {
 ///
 /// # Errors
 /// One sentence: the directory is in use, or can't be read.
-pub(in crate::cli) fn open_unused(
+pub(super) fn open_unused(
     path: &Path,
     access: Access,
     advice: &str,
