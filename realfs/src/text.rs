@@ -1,61 +1,55 @@
 //! Reads text as editors, Windows and spreadsheets save it.
 //!
-//! A UTF-8 byte order mark (BOM) is dropped. UTF-16 and UTF-32 are refused by name. A line ends with LF or CRLF. CR alone ends a line only
-//! in input that has no LF, so that a CR inside a message stays there.
+//! Text is UTF-8, or UTF-16 if its byte order mark (BOM) says so. A line ends with LF or CRLF. CR alone ends a line
+//! only in input that has no LF, so that a CR inside a message stays there.
 
+use encoding_rs::{Encoding, UTF_8};
+use encoding_rs_io::DecodeReaderBytesBuilder;
+use memchr::memchr;
+use std::borrow::Cow;
 use std::fs::File;
-use std::io::{self, BufRead, Cursor, ErrorKind, Read};
+use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 use std::path::Path;
 
 /// The size limit of a configuration, a certificate, a key or a password file.
 pub(crate) const SMALL_FILE_BYTES_MAX: u64 = 1 << 20;
 
-const BOM: &[u8] = b"\xef\xbb\xbf";
+const UTF8_BOM: &[u8] = b"\xef\xbb\xbf";
+const BUFFER_BYTES: usize = 1 << 20;
 
-/// Reads a whole file of UTF-8 text. Lines end with LF in the result. The error does not name the file.
+/// Reads a whole file of text. Lines end with LF in the result. The error does not name the file.
 pub(crate) fn read_file(path: &Path, bytes_max: u64) -> io::Result<String> {
     let mut bytes = Vec::new();
     // A pipe or a device has no size to look at first.
     File::open(path)?.take(bytes_max + 1).read_to_end(&mut bytes)?;
     check_size(&bytes, bytes_max)?;
-    let text = utf8(without_bom(&bytes)?)?;
+    let text = decode(&bytes)?;
     Ok(text.replace(if text.contains('\n') { "\r\n" } else { "\r" }, "\n"))
 }
 
 /// Reads the first line, such as a password, without waiting for the end of the input.
-pub(crate) fn first_line(input: impl BufRead) -> io::Result<String> {
-    let mut lines = LineReader::new(input, SMALL_FILE_BYTES_MAX);
+pub(crate) fn first_line(input: impl Read) -> io::Result<String> {
+    let mut lines = LineReader::new(input, SMALL_FILE_BYTES_MAX)?;
     let line = lines.next_line()?.unwrap_or_default();
     check_size(line, SMALL_FILE_BYTES_MAX)?;
-    let line = utf8(line)?;
-    match looks_wide(line.as_bytes()) {
-        true => Err(invalid("the text looks like UTF-16; save it as UTF-8".into())),
-        false => Ok(line.to_owned()),
+    Ok(decode(line)?.into_owned())
+}
+
+/// Decodes a whole text, and drops its BOM.
+pub(crate) fn decode(bytes: &[u8]) -> io::Result<Cow<'_, str>> {
+    let (text, encoding, is_malformed) = UTF_8.decode(bytes);
+    if is_malformed {
+        let (before, _) = text.split_once(char::REPLACEMENT_CHARACTER).expect("it stands for the malformed bytes");
+        let line = before.matches('\n').count() + 1;
+        return Err(invalid(format!("line {line} is not {}; save it as UTF-8", encoding.name())));
     }
+    Ok(text)
 }
 
-/// Drops the BOM from the start of a text. Fails if the text is UTF-16 or UTF-32.
-pub(crate) fn without_bom(bytes: &[u8]) -> io::Result<&[u8]> {
-    let is_text = |byte: &u8| byte.is_ascii_graphic() || byte.is_ascii_whitespace();
-    let encoding = match bytes {
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => "UTF-32",
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => "UTF-16",
-        [a, 0, b, 0, ..] | [0, a, 0, b, ..] if is_text(a) && is_text(b) => "UTF-16",
-        _ => return Ok(bytes.strip_prefix(BOM).unwrap_or(bytes)),
-    };
-    Err(invalid(format!("the text is {encoding}; save it as UTF-8")))
-}
-
-/// Whether a line may be UTF-16 or UTF-32 in any script: it begins with a BOM, or a zero byte stands beside its LF. Binary data can look
-/// the same.
-pub(crate) fn looks_wide(line: &[u8]) -> bool {
-    matches!(line, [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [.., 0])
-}
-
-/// Splits a stream into lines, which need not be valid UTF-8.
-pub(crate) struct LineReader<R> {
+/// Splits a stream into lines. Bytes that are no valid UTF-8 stay as they are.
+pub(crate) struct LineReader<'a> {
     /// What was read in search of the first LF, and then the rest.
-    input: io::Chain<Cursor<Vec<u8>>, R>,
+    input: io::Chain<Cursor<Vec<u8>>, BufReader<Box<dyn Read + 'a>>>,
     line: Vec<u8>,
     read_bytes_max: u64,
     /// `None` before the first line.
@@ -63,21 +57,39 @@ pub(crate) struct LineReader<R> {
     is_raw: bool,
 }
 
-impl<R: BufRead> LineReader<R> {
-    /// A line longer than `bytes_max` may be cut short, but stays longer than `bytes_max`. The caller must refuse it and stop.
-    pub(crate) fn new(input: R, bytes_max: u64) -> Self {
-        let read_bytes_max = bytes_max + (BOM.len() + b"\r\n".len()) as u64;
-        let input = Cursor::new(Vec::new()).chain(input);
-        LineReader { input, line: Vec::new(), read_bytes_max, terminator: None, is_raw: false }
+impl<'a> LineReader<'a> {
+    /// Waits for the first bytes of the input. A line longer than `bytes_max` may be cut short, but stays longer than
+    /// `bytes_max`. The caller must refuse it and stop.
+    pub(crate) fn new(input: impl Read + 'a, bytes_max: u64) -> io::Result<Self> {
+        // With a larger buffer, lines could wait here where `has_line` does not see them.
+        let mut input = BufReader::with_capacity(UTF8_BOM.len(), input);
+        let start = input.fill_buf()?;
+        let decoded: Box<dyn Read + 'a> = match Encoding::for_bom(start) {
+            Some(_) => Box::new(DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(input)),
+            // A terminal reports the end of input only once, so a second read would wait.
+            None if start.is_empty() => Box::new(io::empty()),
+            // The decoder would wait for three bytes, and the first line in a pipe can be shorter.
+            None => Box::new(input),
+        };
+        Ok(LineReader { terminator: None, is_raw: false, ..LineReader::raw(decoded, bytes_max) })
     }
 
     /// Splits at LF and keeps every other byte.
-    pub(crate) fn raw(input: R, bytes_max: u64) -> Self {
-        LineReader { terminator: Some(b'\n'), is_raw: true, ..LineReader::new(input, bytes_max) }
+    pub(crate) fn raw(input: impl Read + 'a, bytes_max: u64) -> Self {
+        let input: Box<dyn Read + 'a> = Box::new(input);
+        LineReader {
+            input: Cursor::new(Vec::new()).chain(BufReader::with_capacity(BUFFER_BYTES, input)),
+            line: Vec::new(),
+            read_bytes_max: bytes_max + (UTF8_BOM.len() + b"\r\n".len()) as u64,
+            terminator: Some(b'\n'),
+            is_raw: true,
+        }
     }
 
-    pub(crate) fn get_ref(&self) -> &R {
-        self.input.get_ref().1
+    /// Whether another line has been read from the input already.
+    pub(crate) fn has_line(&self) -> bool {
+        let (_, rest) = self.input.get_ref();
+        memchr(b'\n', rest.buffer()).is_some()
     }
 
     /// The next line, without its line end.
@@ -95,18 +107,14 @@ impl<R: BufRead> LineReader<R> {
             return Ok(Some(line));
         }
         // After `cat a b`, any line can be the first of a file.
-        let line = line.strip_prefix(BOM).unwrap_or(line);
+        let line = line.strip_prefix(UTF8_BOM).unwrap_or(line);
         Ok(Some(line.strip_suffix(b"\r").unwrap_or(line)))
     }
 
     fn detect_terminator(&mut self) -> io::Result<u8> {
         let (start, rest) = self.input.get_mut();
         let start = start.get_mut();
-        if rest.take(self.read_bytes_max).read_until(b'\n', start)? == 0 {
-            // A terminal reports the end of input only once, so a second read would wait.
-            self.read_bytes_max = 0;
-        }
-        without_bom(start)?;
+        rest.take(self.read_bytes_max).read_until(b'\n', start)?;
         let has_only_cr = !start.ends_with(b"\n") && start.contains(&b'\r');
         Ok(*self.terminator.insert(if has_only_cr { b'\r' } else { b'\n' }))
     }
@@ -119,13 +127,6 @@ fn check_size(bytes: &[u8], bytes_max: u64) -> io::Result<()> {
     Ok(())
 }
 
-fn utf8(bytes: &[u8]) -> io::Result<&str> {
-    std::str::from_utf8(bytes).map_err(|error| {
-        let line = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n').count();
-        invalid(format!("line {line} is not UTF-8; save it as UTF-8"))
-    })
-}
-
 fn invalid(message: String) -> io::Error {
     io::Error::new(ErrorKind::InvalidData, message)
 }
@@ -133,50 +134,85 @@ fn invalid(message: String) -> io::Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::io::BufReader;
 
-    fn lines(mut reader: LineReader<impl BufRead>) -> Vec<String> {
-        std::iter::from_fn(|| reader.next_line().unwrap().map(|line| utf8(line).unwrap().to_owned())).collect()
+    /// Gives at most `bytes_max` bytes in each read, as a pipe may.
+    struct Pieces<'a> {
+        bytes: &'a [u8],
+        bytes_max: usize,
+    }
+
+    impl Read for Pieces<'_> {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            let length = buffer.len().min(self.bytes_max);
+            self.bytes.read(&mut buffer[..length])
+        }
+    }
+
+    /// The rest of a pipe whose writer has paused.
+    struct Silence;
+
+    impl Read for Silence {
+        fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+            panic!("this read would wait")
+        }
+    }
+
+    fn lines(mut reader: LineReader<'_>) -> Vec<String> {
+        std::iter::from_fn(|| reader.next_line().unwrap().map(|line| str::from_utf8(line).unwrap().into())).collect()
+    }
+
+    fn utf16(text: &str, unit_bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
+        format!("\u{feff}{text}").encode_utf16().flat_map(unit_bytes).collect()
     }
 
     #[test]
-    fn lines_do_not_depend_on_how_the_bytes_arrive() {
+    fn lines_do_not_depend_on_the_encoding_or_on_how_the_bytes_arrive() {
         for (text, expected) in [
             ("", &[][..]),
             ("a\r\n\r\nb\nc", &["a", "", "b", "c"]),
             ("\u{feff}abc\r\n\u{feff}d\n", &["abc", "d"]),
             ("aa\rbb\rcc\rdd\r", &["aa", "bb", "cc", "dd"]),
             ("a\rb\nc\rd", &["a\rb", "c\rd"]),
+            // In UTF-16 the first two have a byte that equals LF.
+            ("Ċ\n上\n😀\n", &["Ċ", "上", "😀"]),
         ] {
-            for chunk in 1..20 {
-                assert_eq!(lines(LineReader::new(BufReader::with_capacity(chunk, text.as_bytes()), 3)), expected);
+            for bytes in [text.into(), utf16(text, u16::to_le_bytes), utf16(text, u16::to_be_bytes)] {
+                for bytes_max in 2..20 {
+                    assert_eq!(lines(LineReader::new(Pieces { bytes: &bytes, bytes_max }, 4).unwrap()), expected);
+                }
             }
         }
         assert_eq!(lines(LineReader::raw("\u{feff}a\r\n\r".as_bytes(), 9)), ["\u{feff}a\r", "\r"]);
     }
 
     #[test]
-    fn a_line_that_was_cut_is_over_the_limit() {
-        assert!(lines(LineReader::new("\u{feff}abcd\refg\n".as_bytes(), 3))[0].len() > 3);
+    fn lines_that_have_arrived_are_returned_without_a_wait() {
+        assert_eq!(first_line(b"a\n".chain(Silence)).unwrap(), "a");
+        let bytes = utf16("a\nb\n", u16::to_le_bytes);
+        let mut reader = LineReader::new(bytes.chain(Silence), 9).unwrap();
+        assert_eq!(reader.next_line().unwrap().unwrap(), b"a");
+        assert!(reader.has_line());
+        assert_eq!(reader.next_line().unwrap().unwrap(), b"b");
+        assert!(!reader.has_line());
     }
 
     #[test]
-    fn other_encodings_are_named() {
-        for (bytes, name) in [
-            (&b"\xff\xfea\0"[..], "UTF-16"),
-            (b"\xfe\xff\0a", "UTF-16"),
-            (b"a\0b\0\n\0", "UTF-16"),
-            (b"\xff\xfe\0\0a\0\0\0", "UTF-32"),
-            (b"\x18\x04\x32\x04\r\0\n\0", "UTF-16"),
-            (b"caf\xe9", "line 1 is not UTF-8"),
-        ] {
-            assert!(first_line(bytes).unwrap_err().to_string().contains(name), "{bytes:?}");
+    fn a_line_that_was_cut_is_over_the_limit() {
+        assert!(lines(LineReader::new("\u{feff}abcdef\rghi\n".as_bytes(), 3).unwrap())[0].len() > 3);
+    }
+
+    #[test]
+    fn malformed_text_is_refused_with_its_line() {
+        for (bytes, error) in [(&b"a\ncaf\xe9"[..], "line 2 is not UTF-8"), (b"\xff\xfea\0b", "line 1 is not UTF-16LE")]
+        {
+            assert!(decode(bytes).unwrap_err().to_string().contains(error), "{bytes:?}");
         }
+        assert!(first_line(&b"caf\xe9"[..]).unwrap_err().to_string().contains("not UTF-8"));
     }
 
     #[test]
     fn endless_input_is_refused() {
         assert!(read_file(Path::new("/dev/zero"), 100).unwrap_err().to_string().contains("limit of 100 bytes"));
-        assert!(first_line(BufReader::new(io::repeat(b'x'))).unwrap_err().to_string().contains("limit"));
+        assert!(first_line(io::repeat(b'x')).unwrap_err().to_string().contains("limit"));
     }
 }

@@ -75,3 +75,8 @@ pub fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let paths = files(dir, "").into_iter().filter(|path| !path.ends_with("LOCK"));
     paths.map(|path| (path.clone(), std::fs::read(&path).expect("a file that is there"))).collect()
 }
+
+/// A text as Windows PowerShell writes it to a file.
+pub fn utf16(text: &str) -> Vec<u8> {
+    format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
+}

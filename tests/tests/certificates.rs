@@ -189,8 +189,16 @@ fn files_are_read_as_people_save_them_and_have_a_size_limit() {
     let tls = Tls::new(Some(&setup.path("broker.pem")), None).unwrap();
     assert_eq!(Client::connect(broker.address(), with(&tls)).unwrap().ping(), Ok(()));
 
-    fs::write(setup.path("wide"), b"\xff\xfe-\0-\0").unwrap();
-    for (file, cause) in [("/dev/zero", "over the limit"), ("wide", "UTF-16")] {
+    for name in ["broker.pem", "broker.key"] {
+        fs::write(setup.path(name), plimsoll_tests::utf16(&fs::read_to_string(setup.path(name)).unwrap())).unwrap();
+    }
+    drop(broker);
+    let broker = setup.serve(&["--users", "users"]);
+    let tls = Tls::new(Some(&setup.path("broker.pem")), None).unwrap();
+    assert_eq!(Client::connect(broker.address(), with(&tls)).unwrap().ping(), Ok(()));
+
+    fs::write(setup.path("der"), b"\x30\x82\x01\0").unwrap();
+    for (file, cause) in [("/dev/zero", "over the limit"), ("der", "UTF-8")] {
         for flags in [
             "--users",
             "--tls-key broker.key --tls-cert",

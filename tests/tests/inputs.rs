@@ -12,6 +12,8 @@ fn lines_are_published_as_an_editor_shows_them() {
     for (arguments, expected) in [
         ("pub-crlf.txt", &[&b"a"[..], b"b"][..]),
         ("pub-cr.txt", &[b"a", b"b"]),
+        ("pub-utf16.txt", &[b"a", b"b"]),
+        ("pub-utf16.txt --once", &[b"a", b"b"]),
         ("pub-bom.jsonl", &[b"{\"order\":17}"]),
         ("pub-bom.jsonl --whole", &[b"\xef\xbb\xbf{\"order\":17}\n"]),
         ("pub-crlf.txt --raw", &[b"a\r", b"\r", b"b\r"]),
@@ -24,23 +26,32 @@ fn lines_are_published_as_an_editor_shows_them() {
 }
 
 #[test]
-fn a_line_that_may_be_utf16_is_published_with_one_warning() {
+fn files_may_be_utf16_as_powershell_writes_it() {
+    let mut shell = Shell::new();
+    shell.write_utf16("messages.jsonl", "{\"value\":\"Иван\"}\r\n");
+    assert_eq!(shell.run("import messages.jsonl").0, 0);
+    assert_eq!(shell.ok("consume --offset 0"), "Иван\n");
+
+    shell.write_utf16("plimsoll.toml", "data = \"data\"\r\nqueue-messages = 500\r\n");
+    assert_eq!(shell.run("config check --config plimsoll.toml").0, 0);
+
+    shell.write_utf16("password", "pässword\r\n");
+    let (password, users) = (File::open(shell.dir.path().join("password")).unwrap(), shell.dir.path().join("users"));
+    let added = shell.command("user add a --users users --manage @orders").stdin(password).output().unwrap();
+    assert!(added.status.success(), "{added:?}");
+    shell.write_utf16("users", &fs::read_to_string(&users).unwrap());
+    shell.broker = Broker::start(&shell.dir.path().join("secured"), &["--users", users.to_str().unwrap()]);
+    shell.write("plain", "pässword");
+    assert_eq!(shell.ok("topic create orders --user a --password-file plain"), "created orders\n");
+    assert!(shell.ok("topic create orders --user a --password-file password").contains("already exists"));
+}
+
+#[test]
+fn lines_without_a_byte_order_mark_are_stored_as_they_are() {
     let shell = Shell::new();
-    let wide = |text: &str, bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
-    for (bytes, line) in [
-        ([b"a\r\n".to_vec(), wide("\u{feff}b\r\nc\r\n", u16::to_le_bytes)].concat(), 2),
-        (wide("Иван\r\nПётр\r\n", u16::to_le_bytes), 1),
-        (wide("Иван\nПётр\n", u16::to_le_bytes), 2),
-        (wide("Иван\nПётр\n", u16::to_be_bytes), 1),
-    ] {
-        fs::write(shell.dir.path().join("wide"), bytes).unwrap();
-        let (code, _, error) = shell.run("pub --file wide");
-        assert!(code == 0 && error.contains(&format!("line {line} of wide looks like UTF-16")), "{error}");
-        assert_eq!(error.matches("--raw").count(), 1, "{error}");
-        shell.ok("pub --file wide --raw");
-    }
-    shell.write("binary", "\x01\0\x02\n");
+    fs::write(shell.dir.path().join("binary"), b"a\0b\0\ncaf\xe9\n").unwrap();
     shell.ok("pub --file binary");
+    assert_eq!(shell.broker.read_all(None), [b"a\0b\0", b"caf\xe9"]);
 }
 
 #[test]
@@ -65,16 +76,16 @@ fn import_takes_json_as_people_and_consume_write_it() {
 fn a_file_that_cannot_be_used_is_refused_with_the_cause() {
     let shell = Shell::new();
     shell.write("pasted.toml", "queue-messages =\u{a0}500");
+    fs::write(shell.dir.path().join("latin1"), b"caf\xe9\n").unwrap();
     for (command, cause) in [
-        ("pub --file pub-utf16.txt", "UTF-16"),
         ("pub --once --file /dev/zero", "regular file"),
-        ("import pub-utf16.txt", "UTF-16"),
+        ("import latin1", "not UTF-8"),
         ("import import-array.json", "no array"),
         ("config check --config config-empty-data.toml", "empty"),
         ("config check --config config-missing-users.toml", "missing"),
         ("config check --config pasted.toml", "no-break space"),
         ("status --ca /dev/zero", "limit"),
-        ("config check --config pub-utf16.txt", "UTF-16"),
+        ("config check --config latin1", "line 1 is not UTF-8"),
         ("config check --config /dev/zero", "limit"),
         ("status --user a --password-file /dev/zero", "limit"),
     ] {
@@ -240,6 +251,10 @@ impl Shell {
 
     fn write(&self, name: &str, text: &str) {
         fs::write(self.dir.path().join(name), text).unwrap();
+    }
+
+    fn write_utf16(&self, name: &str, text: &str) {
+        fs::write(self.dir.path().join(name), plimsoll_tests::utf16(text)).unwrap();
     }
 
     fn command(&self, words: &str) -> Command {

@@ -10,7 +10,7 @@ use plimsoll_client::{Client, Error, Login, Options, addresses};
 use plimsoll_core::engine::pair::PairStatus;
 use std::convert::Infallible;
 use std::fs::File;
-use std::io::{self, BufReader, Write};
+use std::io::{self, Write};
 use std::net::Ipv6Addr;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -191,7 +191,7 @@ impl Security {
 
 fn first_line(path: &Path) -> Result<String, Failure> {
     File::open(path)
-        .and_then(|file| text::first_line(BufReader::new(file)))
+        .and_then(text::first_line)
         .and_then(|line| if line.is_empty() { Err(io::Error::other("its first line is empty")) } else { Ok(line) })
         .map_err(|error| Failure::Usage(format!("cannot read the password in {}: {error}", path.display())))
 }

@@ -28,7 +28,7 @@ use plimsoll_core::engine::format::{layout, names};
 use replaced::CompactedKeys;
 use serde_json::json;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 use topic::Topic;
@@ -138,7 +138,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
     topic.overwrites = args.overwrite;
     let keeps_partitions = has_partitions && !args.by_key;
     let mut import = Import { topic, keeps_partitions, letters_of, payload_bytes_max, without_origin: 0, line: 0 };
-    let stopped = import.lines(BufReader::with_capacity(1 << 20, bar.wrap_read(input))).err();
+    let stopped = import.lines(bar.wrap_read(input)).err();
     let Import { mut topic, without_origin, line, .. } = import;
     // This waits for the messages before a wrong line.
     let settled = if matches!(stopped, Some(Failure::Client(_))) { Ok(()) } else { topic.settle() };
@@ -277,12 +277,12 @@ struct Import {
 }
 
 impl Import {
-    fn lines(&mut self, input: impl BufRead) -> Result<(), Failure> {
-        let mut lines = LineReader::new(input, LINE_BYTES_MAX);
+    fn lines(&mut self, input: impl Read) -> Result<(), Failure> {
+        let unreadable = |error| Failure::Usage(format!("cannot read the input: {error}"));
+        let mut lines = LineReader::new(input, LINE_BYTES_MAX).map_err(unreadable)?;
         loop {
             self.line += 1;
-            let line = lines.next_line().map_err(|error| Failure::Usage(format!("cannot read the input: {error}")))?;
-            let Some(line) = line else { return Ok(()) };
+            let Some(line) = lines.next_line().map_err(unreadable)? else { return Ok(()) };
             if line.len() as u64 > LINE_BYTES_MAX {
                 return Err(Failure::Usage("it is longer than any message that a broker takes".into()));
             }

@@ -11,11 +11,10 @@ use super::failure::{Failure, complain, exit_code, messages};
 use super::signals;
 use super::{topic_names, values};
 use crate::exit;
-use crate::text::{self, LineReader};
+use crate::text::LineReader;
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressStyle};
 use later::Later;
-use memchr::memchr;
 use once::StoredLines;
 use outlet::Outlet;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
@@ -28,7 +27,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
 use std::borrow::Cow;
 use std::fs::File;
-use std::io::{self, BufReader, IsTerminal, Read, Seek};
+use std::io::{self, IsTerminal, Read, Seek};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -53,8 +52,8 @@ If the first argument begins with @, it names the topic. To publish a message th
 For a topic with several partitions the summary has positions: 2:17 is offset 17 of partition 2. `queue cancel` \
 takes them.
 
-Lines may end with LF, CRLF or CR. A UTF-8 byte order mark is dropped, and UTF-16 is refused, or named in a warning if it may be binary \
-data; --raw and --whole keep the exact bytes. Empty lines are skipped and counted.
+Lines may end with LF, CRLF or CR. A byte order mark is dropped, and UTF-16 that has one is stored as UTF-8; --raw \
+and --whole keep the exact bytes. Empty lines are skipped and counted.
 
 If the reply to a message is lost, the message is counted as UNKNOWN: it was stored or not.
 
@@ -192,7 +191,7 @@ pub(crate) fn run(mut args: Args) -> i32 {
 }
 
 /// Returns the exit code. An error means that nothing was sent.
-fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, Failure> {
+fn publish(args: &Args, mut client: Client, source: Source) -> Result<i32, Failure> {
     mistakes::warn(args, &mut client);
     let (topic, is_for_later) = (args.topic.as_deref(), later::is_among(&args.headers));
     if is_for_later && later::is_ignored(&mut client, topic)? {
@@ -211,8 +210,8 @@ fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, F
     let batch_bytes_max = limits.map_or(0, |limits| limits.publish_batch_bytes_max as usize);
     let mut publisher = Publisher::new(client, topic, level, args.window(), args.retry);
     let topic = topic.unwrap_or(DEFAULT_TOPIC);
-    if let Source::Lines { producer: Some(producer), ref mut reader, .. } = source {
-        lines.check_file(args, reader).map_err(|failure| lines.locate(failure, publisher.summary()))?;
+    if let Source::Lines { producer: Some(producer), ref file, .. } = source {
+        lines.check_file(args, file).map_err(|failure| lines.locate(failure, publisher.summary()))?;
         let (mut searched, mut once) = StoredLines::search(publisher, topic, producer)?;
         once.await_level(searched.settled_client()?, level)?;
         (publisher, lines.once) = (searched, Some(once));
@@ -328,8 +327,8 @@ impl Lines {
     }
 
     /// For `--once` a corrected file is a new one, so the lines before a mistake would be stored twice.
-    fn check_file(&self, args: &Args, file: &mut BufReader<File>) -> Result<(), Failure> {
-        let (mut input, mut number) = (args.split(&mut *file), 0);
+    fn check_file(&self, args: &Args, mut file: &File) -> Result<(), Failure> {
+        let (mut input, mut number) = (args.split(file)?, 0);
         while let Some(value) = input.next_line().map_err(|error| args.unreadable(error))? {
             number += 1;
             self.check_length(number, value)?;
@@ -379,9 +378,12 @@ impl Args {
         u64::from(self.in_flight).min(max) as usize
     }
 
-    fn split<R: io::BufRead>(&self, reader: R) -> LineReader<R> {
-        let split = if self.raw { LineReader::raw } else { LineReader::new };
-        split(reader, PAYLOAD_BYTES_CEILING.into())
+    fn split<'a>(&self, file: &'a File) -> Result<LineReader<'a>, Failure> {
+        let bytes_max = PAYLOAD_BYTES_CEILING.into();
+        if self.raw {
+            return Ok(LineReader::raw(file, bytes_max));
+        }
+        LineReader::new(file, bytes_max).map_err(|error| self.unreadable(error))
     }
 
     fn input_name(&self) -> Cow<'_, str> {
@@ -389,10 +391,7 @@ impl Args {
     }
 
     fn unreadable(&self, error: io::Error) -> Failure {
-        let name = self.input_name();
-        let advice =
-            if error.kind() == io::ErrorKind::InvalidData { ", or keep the bytes with --raw or --whole" } else { "" };
-        Failure::Usage(format!("cannot read {name}: {error}{advice}"))
+        Failure::Usage(format!("cannot read {}: {error}", self.input_name()))
     }
 
     /// The longest line that this broker takes with these arguments.
@@ -438,35 +437,19 @@ fn push_all(
                 publisher.push(number, &Publication { value: payload, ..message })?;
             }
         }
-        Source::Whole(mut reader) => {
+        Source::Whole(file) => {
             let mut value = Vec::new();
-            reader
-                .by_ref()
-                .take(u64::from(PAYLOAD_BYTES_CEILING) + 1)
+            file.take(u64::from(PAYLOAD_BYTES_CEILING) + 1)
                 .read_to_end(&mut value)
                 .map_err(|error| args.unreadable(error))?;
             publisher.push(1, &Publication { value: &value, ..message })?;
         }
-        Source::Lines { reader, .. } => {
-            let mut input = args.split(reader);
-            let mut expects_text = !args.raw;
-            loop {
-                lines.check_signals()?;
-                let reader = input.get_ref();
-                if memchr(b'\n', reader.buffer()).is_none() && !is_ready(reader.get_ref(), Duration::ZERO) {
-                    // There is no input now (a person types, or `tail -f`). Meanwhile wait for the replies to the messages that were sent.
-                    settle(args, publisher)?;
-                    while !is_ready(reader.get_ref(), LOOK) {
-                        lines.check_signals()?;
-                    }
-                }
-                let Some(value) = input.next_line().map_err(|error| args.unreadable(error))? else { break };
+        Source::Lines { file, .. } => {
+            await_input(args, &file, publisher, lines)?;
+            let mut input = args.split(&file)?;
+            while let Some(value) = input.next_line().map_err(|error| args.unreadable(error))? {
                 let number = lines.done + 1;
                 lines.check_length(number, value)?;
-                if expects_text && text::looks_wide(value) {
-                    expects_text = false;
-                    progress.suspend(|| mistakes::warn_about_encoding(args, number));
-                }
                 match &lines.once {
                     _ if value.is_empty() => lines.empty += 1,
                     Some(once) => once.push(publisher, number, Publication { value, ..message })?,
@@ -476,18 +459,33 @@ fn push_all(
                 if number.is_multiple_of(64) {
                     progress.set_position(publisher.summary().stored);
                 }
+                lines.check_signals()?;
+                if !input.has_line() {
+                    await_input(args, &file, publisher, lines)?;
+                }
             }
         }
     }
     settle(args, publisher)
 }
 
+/// Waits while there is no input (a person types, or `tail -f`). Meanwhile the messages that were sent get their replies.
+fn await_input(args: &Args, file: &File, publisher: &mut Outlet<'_>, lines: &Lines) -> Result<(), Failure> {
+    if !is_ready(file, Duration::ZERO) {
+        settle(args, publisher)?;
+        while !is_ready(file, LOOK) {
+            lines.check_signals()?;
+        }
+    }
+    Ok(())
+}
+
 /// Where the messages come from.
 enum Source {
     Arguments(Vec<Vec<u8>>),
-    Whole(BufReader<File>),
+    Whole(File),
     Lines {
-        reader: BufReader<File>,
+        file: File,
         terminal: bool,
         /// With `--once`: the hash of the file.
         producer: Option<u64>,
@@ -509,18 +507,17 @@ impl Source {
         if terminal && !args.whole {
             complain("pub", "each line you type is a message; end with Ctrl-D");
         }
-        let mut reader = BufReader::with_capacity(1 << 20, file);
-        let producer = args.once.then(|| once::producer(&mut reader, &args.template(), args.raw));
+        let producer = args.once.then(|| once::producer(&file, &args.template(), args.raw));
         let producer = producer.transpose().map_err(|error| args.unreadable(error))?;
-        Ok(if args.whole { Source::Whole(reader) } else { Source::Lines { reader, terminal, producer } })
+        Ok(if args.whole { Source::Whole(file) } else { Source::Lines { file, terminal, producer } })
     }
 
     /// With one id for several messages, all but the first would be dropped as duplicates. So lines are read before any is sent.
     fn checked_for_id(self, args: &Args) -> Result<Source, Failure> {
         let values = match self {
             Source::Arguments(values) if args.id.is_some() => values,
-            Source::Lines { reader, .. } if args.id.is_some() => {
-                let (mut input, mut values) = (args.split(reader), Vec::new());
+            Source::Lines { file, .. } if args.id.is_some() => {
+                let (mut input, mut values) = (args.split(&file)?, Vec::new());
                 while values.len() < 2
                     && let Some(value) = input.next_line().map_err(|error| args.unreadable(error))?
                 {

@@ -15,10 +15,10 @@ const NOT_AN_INTEGER: &str = "must be a whole number, at most 2^53 - 1";
 
 /// Reads a body from its source text.
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
-    let body = text::without_bom(body).map_err(not_understood)?;
-    let mut deserializer = serde_json::Deserializer::from_slice(body);
+    let body = text::decode(body).map_err(not_understood)?;
+    let mut deserializer = serde_json::Deserializer::from_str(&body);
     let parsed = serde_path_to_error::deserialize(&mut deserializer).map_err(|error| {
-        match body.trim_ascii_start().starts_with(b"{") {
+        match body.trim_ascii_start().starts_with('{') {
             true => refusal(&error),
             false => not_understood("it must be one JSON object, {…}"),
         }

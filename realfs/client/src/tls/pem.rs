@@ -29,7 +29,8 @@ impl Pem {
         if read.map_err(|error| format!("cannot read {name}: {error}"))? as u64 > FILE_MIB_MAX << 20 {
             return Err(format!("{name} is over the limit of {FILE_MIB_MAX} MiB; check that this is the right file"));
         }
-        Ok(Pem::new(name, &String::from_utf8_lossy(&bytes)))
+        let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+        Ok(Pem::new(name, &Zeroizing::new(text.into_owned())))
     }
 
     /// The certificates, at least one.
@@ -58,7 +59,7 @@ impl Pem {
     fn describe(&self, wanted: &str, error: pem::Error) -> String {
         let name = &self.name;
         match error {
-            _ if self.text.contains('\0') => format!("{name} is binary or UTF-16; save the {wanted} as PEM in UTF-8"),
+            _ if self.text.contains('\0') => format!("{name} is binary; save the {wanted} as PEM in UTF-8"),
             pem::Error::NoItemsFound => format!("{name} has no {wanted} (PEM)"),
             _ => format!("{name} is cut short or is not valid PEM; copy the {wanted} again"),
         }

@@ -25,12 +25,6 @@ pub(super) fn warn(args: &Args, client: &mut Client) {
     complain("pub", format_args!("warning: \"{word}\" is taken as the message itself; {advice}"));
 }
 
-/// This is no error, because a line of binary data can look the same.
-pub(super) fn warn_about_encoding(args: &Args, line: u64) {
-    let (name, advice) = (args.input_name(), "save text as UTF-8, and publish binary lines with --raw");
-    complain("pub", format_args!("warning: line {line} of {name} looks like UTF-16, and is not converted; {advice}"));
-}
-
 /// A topic with several partitions is listed by their names.
 fn has(topics: &[String], name: &str) -> bool {
     topics.iter().any(|topic| topic.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest == "#0"))

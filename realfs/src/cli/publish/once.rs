@@ -34,22 +34,23 @@ pub(super) struct Skipped {
 }
 
 /// Hashes all that decides what the messages are, and rewinds the file. Topics store the result, so the recipe must not change.
-pub(super) fn producer(file: &mut BufReader<File>, template: &Publication<'_>, is_raw: bool) -> io::Result<u64> {
-    let metadata = file.get_ref().metadata()?;
+pub(super) fn producer(file: &File, template: &Publication<'_>, is_raw: bool) -> io::Result<u64> {
+    let metadata = file.metadata()?;
     if !metadata.is_file() {
         return Err(io::Error::other("--once reads it twice, so it must be a regular file"));
     }
     let mut hash = Context::new(&SHA256);
     hash.update(&serde_json::to_vec(&(template.key, template.headers, is_raw))?);
     let bar = progress::begin("pub", Unit::Bytes, metadata.len());
-    while let chunk @ [_, ..] = file.fill_buf()? {
+    let mut reader = BufReader::with_capacity(1 << 20, file);
+    while let chunk @ [_, ..] = reader.fill_buf()? {
         hash.update(chunk);
         let length = chunk.len();
-        file.consume(length);
+        reader.consume(length);
         bar.inc(length as u64);
     }
     bar.finish_and_clear();
-    file.rewind()?;
+    reader.rewind()?;
     Ok(u64::from_be_bytes(*hash.finish().as_ref().first_chunk().expect("SHA-256 has 32 bytes")))
 }
 
