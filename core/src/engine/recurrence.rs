@@ -41,7 +41,7 @@ impl Zones {
     }
 }
 
-/// See the module.
+/// A cron pattern in a time zone.
 #[derive(Clone)]
 pub(crate) struct Recurrence {
     cron: Cron,

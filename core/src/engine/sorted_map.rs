@@ -29,7 +29,7 @@ impl Key for str {
     }
 }
 
-/// See the module.
+/// An ordered map for keys that are looked up often and change rarely.
 pub(crate) struct SortedMap<K, V> {
     entries: Vec<(K, V)>,
     /// Its length is a power of two.

@@ -3,7 +3,7 @@
 use plimsoll_client::Message;
 use std::borrow::Cow;
 
-/// See the module.
+/// The key and the text that a message must match in a search.
 pub(super) struct Filter<'a> {
     key: Option<&'a str>,
     /// In lower case, if that is ignored.

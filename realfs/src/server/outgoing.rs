@@ -19,7 +19,7 @@ const TURN_BYTES: u64 = 1 << 20;
 /// The most pieces that one system call sends.
 const SLICES: usize = 64;
 
-/// See the module.
+/// The replies and file ranges that are queued for one client.
 #[derive(Default)]
 pub(super) struct Outgoing {
     pieces: VecDeque<Piece>,

@@ -17,7 +17,7 @@ const BUSY_ROUNDS: u32 = 4;
 const LONG_YIELD_NS: u64 = 1_000_000;
 const PAUSE_NS: u64 = 50_000_000;
 
-/// See the module.
+/// Decides whether the event loop polls or sleeps after it has sent replies.
 #[derive(Default)]
 pub(super) struct Polling {
     until_ns: u64,

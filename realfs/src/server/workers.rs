@@ -36,7 +36,7 @@ pub(super) enum Finished {
     Read(LargeRead),
 }
 
-/// See the module.
+/// The pool of threads for bulk work beside the event loop.
 pub(super) struct Workers {
     pool: Pool<thread::Result<Finished>>,
     finished: VecDeque<thread::Result<Finished>>,

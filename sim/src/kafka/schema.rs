@@ -22,7 +22,7 @@ pub struct Api {
     pub(super) response: Vec<Field>,
 }
 
-/// See the module.
+/// One field of a Kafka request or response.
 pub struct Field {
     /// Its key in the JSON that stands for a request or a response.
     pub name: &'static str,

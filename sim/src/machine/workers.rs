@@ -9,7 +9,7 @@ const INPUT_BYTES_MIN: u32 = 64;
 /// How long a computation takes. Its id chooses one.
 const DELAYS_NS: [u64; 5] = [0, 0, 0, 50_000, 2_000_000];
 
-/// See the module.
+/// The simulated threads that run the broker's computations.
 #[derive(Default)]
 pub(crate) struct Workers {
     /// Otherwise the broker does all work itself.

@@ -5,7 +5,7 @@ use crate::engine::acl::record::{self, AccessRecord, DIGEST, RESET};
 use crate::engine::format::message::Message;
 use alloc::string::String;
 
-/// See the module.
+/// Builds the registry of users and ACLs from the messages of its log.
 #[derive(Default)]
 pub(crate) struct AccessReplay {
     registry: UserRegistry,

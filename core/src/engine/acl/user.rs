@@ -46,7 +46,7 @@ impl RequiredOperations {
 /// The sorted rules for each name.
 type RulesByName = OrderedMap<Arc<str>, Vec<Rule>>;
 
-/// See the module.
+/// A user that was created through Kafka's protocol, with what its ACLs allow.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct ProvisionedUser {
     pub(crate) name: Arc<str>,

@@ -11,7 +11,7 @@ use bytes::Bytes;
 const PARTITIONS_MAX: usize = 1024;
 const INDEX_BYTES: usize = 16;
 
-/// See the module.
+/// The partitions that a group's leader has assigned to one member, by topic.
 pub(crate) struct Assignment {
     /// The name of each topic, not escaped, with the indexes of its partitions. Neither need exist.
     pub(crate) topics: Vec<(String, Vec<u32>)>,

@@ -11,7 +11,7 @@ use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-/// See the module.
+/// The parked operations, which can't be carried out yet, by their ids.
 #[derive(Default)]
 pub(super) struct Waits {
     parked: OrderedMap<OperationId, ParkedOperation>,

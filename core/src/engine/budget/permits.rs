@@ -39,7 +39,7 @@ impl Permit {
     }
 }
 
-/// See the module.
+/// Limits how many requests with a large need for memory run at once.
 #[derive(Debug, Default)]
 pub(crate) struct Permits {
     lanes: RefCell<[PermitQueue; 3]>,

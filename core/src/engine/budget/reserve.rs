@@ -21,7 +21,7 @@ pub(crate) struct StateGrowth<'a> {
     pub(crate) added_bytes: u64,
 }
 
-/// See the module.
+/// Memory that stays for the other users when one has used up the budget for state.
 #[derive(Debug, Default)]
 pub(super) struct MemoryReserve {
     by_user: OrderedMap<String, Charges>,

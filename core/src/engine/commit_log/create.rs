@@ -33,7 +33,7 @@ const MISSED_MIN: u64 = 64;
 /// What step 1 leaves.
 type UnnamedCommitLog = Box<(LogHandle, TopicToml)>;
 
-/// See the module.
+/// The state of the creation of the commit log.
 pub(super) struct CommitLogCreation {
     storage: Rc<LogStorage>,
     tasks: Tasks<(Option<UnnamedCommitLog>, Result<(), StorageError>)>,

@@ -52,7 +52,7 @@ const ROUND_BYTES_MAX: u64 = 1 << 20;
 /// A log that was alone in so many rounds forces its own file again. Then its messages are written only once.
 const ROUNDS_ALONE_MAX: u64 = 8;
 
-/// See the module.
+/// The log through which writes to several topics share one force.
 pub(crate) struct CommitLog {
     /// `None`: the directory has none yet.
     log: Option<LogHandle>,

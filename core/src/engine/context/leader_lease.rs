@@ -13,7 +13,7 @@
 use crate::engine::error::{Code, RequestError};
 use crate::engine::units::Instant;
 
-/// See the module.
+/// The time for which a primary knows that its standby has not taken over.
 #[derive(Default)]
 pub(crate) struct LeaderLease {
     /// `None`: the broker is no primary of a pair, and needs none.

@@ -53,7 +53,7 @@ pub(crate) enum Phase {
     Halted,
 }
 
-/// See the module.
+/// The I/O boundary, settings, budgets, outbox and timers that all owners of state share.
 pub(crate) struct Context {
     pub(crate) io: Io,
     pub(crate) config: Rc<Config>,

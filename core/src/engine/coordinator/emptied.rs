@@ -17,7 +17,7 @@ const KEEP_MS: u64 = 600_000;
 const GROUP_BYTES: usize = 256;
 const BYTES_MAX: u64 = 4 << 20;
 
-/// See the module.
+/// The Kafka groups whose last member has left recently.
 pub(super) struct EmptyGroups {
     groups: OrderedMap<Arc<str>, EmptyGroup>,
     by_deadline: OrderedSet<(Instant, Arc<str>)>,

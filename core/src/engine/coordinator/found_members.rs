@@ -15,7 +15,7 @@ use crate::engine::format::group_parts::{MembersRoot, PartKey};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-/// See the module.
+/// The members of one group, as a start rebuilds them from the stored messages.
 #[derive(Default)]
 pub(super) struct FoundMembers {
     pub(super) root: MembersRoot,

@@ -38,7 +38,7 @@ const ENTRY_BYTES: usize = 1500;
 /// The operator is told of a group that has waited so long for the disk.
 const SLOW_MS: u64 = 2_000;
 
-/// See the module.
+/// Stores the members of all Kafka groups, so that they outlast a restart.
 pub(super) struct Generations {
     pub(super) lineage: u64,
     /// The groups that have members, or messages of members.

@@ -38,7 +38,7 @@ const GROUP_BYTES: u64 = 4096;
 /// The result of an operation. `None`: it goes to the outbox later.
 pub(super) type OperationResult = Result<Option<Reply>, KafkaError>;
 
-/// See the module.
+/// The members of one group that uses Kafka's classic protocol.
 #[derive(Default)]
 pub(super) struct Group {
     state: GroupState,

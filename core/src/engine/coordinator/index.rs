@@ -10,7 +10,7 @@ pub(super) const KEY_BYTES: usize = 80;
 const TOPIC_BYTES: usize = 64;
 const GROUP_BYTES: usize = 120;
 
-/// See the module.
+/// The commits and registrations of each Kafka group, and the time of its last activity.
 #[derive(Default)]
 pub(super) struct CommitIndex {
     keys: OrderedSet<CommitKey>,

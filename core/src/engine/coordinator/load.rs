@@ -33,7 +33,7 @@ use core::ops::Range;
 
 const READ_BYTES: u64 = 256 << 10;
 
-/// See the module.
+/// Reads the stored commits of Kafka's groups after a start.
 pub(super) struct CommitLoader {
     /// At most one. It reads the next part of the topic.
     tasks: Tasks<ReadResult>,

@@ -9,7 +9,7 @@ use crate::engine::format::group_parts::Text;
 use crate::engine::group_type::GroupType;
 use crate::engine::units::Instant;
 
-/// See the module.
+/// The members of one Kafka group, whichever protocol it uses.
 pub(super) enum Members {
     Classic(Group),
     Modern(ModernGroup),

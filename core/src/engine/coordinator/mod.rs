@@ -84,7 +84,7 @@ use upkeep::Upkeep;
 /// For so long after READY, members wait until the groups are read. Some clients give up their id at any error.
 const LOAD_WAIT_MS: u64 = 3_000;
 
-/// See the module.
+/// The coordinator of Kafka's consumer groups and transactions.
 pub(crate) struct Coordinator {
     /// Those that have members, each with its entry in `deadlines` and its memory.
     groups: OrderedMap<Arc<str>, (Members, Option<Instant>, u64)>,

@@ -30,7 +30,7 @@ static NO_RECORD: GroupRecord = GroupRecord {
     awaited: OrderedSet::new(),
 };
 
-/// See the module.
+/// The stored configs of all Kafka groups, and the work queues of share groups.
 pub(super) struct GroupRecords {
     by_group: OrderedMap<Arc<str>, GroupRecord>,
     memory: Reservation,

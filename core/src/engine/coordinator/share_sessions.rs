@@ -45,7 +45,7 @@ const ORPHAN_MS: u64 = 5_000;
 /// A group, and a member with its user.
 type SessionKey = (Arc<str>, Consumer);
 
-/// See the module.
+/// The share sessions of all members of share groups.
 #[derive(Default)]
 pub(super) struct ShareSessions {
     sessions: OrderedMap<SessionKey, ShareSession>,

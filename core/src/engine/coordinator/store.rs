@@ -44,7 +44,7 @@ use alloc::format;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-/// See the module.
+/// Writes the commits of all Kafka groups to their compacted topic.
 pub(super) struct CommitStore {
     pub(super) index: CommitIndex,
     /// The batches that are not durable yet, each with its log and the offset after it.

@@ -30,7 +30,7 @@ const LOOK_MS_MAX: u64 = 60_000;
 /// After a start, members have up to this time to join again before their group expires.
 const REJOIN_MS: u64 = 300_000;
 
-/// See the module.
+/// The coordinator's background writes: deletions of stale commits, and corrections after a start.
 #[derive(Default)]
 pub(super) struct Upkeep {
     timer: Option<Instant>,

@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 /// Healing waits so many times `--copy-timeout` for a read from a copy, because the answer may save a message.
 const HEALING_PATIENCE: u64 = 6;
 
-/// See the module.
+/// The copies of a running broker, as the scrub and healing use them.
 pub(crate) trait RunningCopies {
     /// Waits until the complete copies have every change that the primary has made so far, and returns these copies.
     async fn caught_up(&self) -> Vec<CopyId>;

@@ -25,7 +25,7 @@ const RETRIED_MAX: usize = 1 << 13;
 const RANGE_MEMORY: u64 = 40;
 const RANGE_BYTES: u64 = 24;
 
-/// See the module.
+/// The offsets of the cancelled jobs of one work queue.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Cancellations {
     /// The end of each range by its first offset. No two touch.

@@ -20,7 +20,7 @@ use alloc::vec::Vec;
 
 const KEY_PREFIX: &[u8] = b"group ";
 
-/// See the module.
+/// The stored configs of one Kafka group, and for a share group the topics of its work queues.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct GroupRecord {
     pub(crate) configs: OrderedMap<String, String>,

@@ -31,7 +31,7 @@ impl Holder {
     }
 }
 
-/// See the module.
+/// The stored form of a lease that outlasts a restart.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct KeptLease(NonZeroI64);
 

@@ -42,7 +42,7 @@ impl Span {
     }
 }
 
-/// See the module.
+/// A set of offsets that knows its newest members exactly, and only counts the older ones.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct OffsetTally {
     /// In order. They don't overlap.

@@ -32,7 +32,7 @@ struct OpenEntry {
     records: OffsetTally,
 }
 
-/// See the module.
+/// The open and the aborted Kafka transactions of one log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TransactionIndex {
     /// The offset after the last frame of a transaction that was noted.

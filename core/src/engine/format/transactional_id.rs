@@ -53,7 +53,7 @@ const STAGES: [(TransactionStage, &str); 4] = [
     (TransactionStage::Aborted, "aborted"),
 ];
 
-/// See the module.
+/// The stored state of one transactional id.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct IdState {
     pub(crate) producer: ProducerEpoch,

@@ -12,7 +12,7 @@ use crate::engine::format::transaction::MARKER_BYTES;
 use crate::engine::io::{Io, StorageError};
 use core::ops::{Add, Sub};
 
-/// See the module.
+/// The disk space that is reserved for the aborts of open transactions.
 #[derive(Debug, Default)]
 pub(super) struct AbortRoom {
     /// What must stay free after the last frame.

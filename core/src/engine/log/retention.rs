@@ -86,7 +86,7 @@ pub(super) struct Retention {
     reprieves: VecDeque<Reprieve>,
 }
 
-/// See the module.
+/// Messages that retention spares for a short time, so that readers can get what a transaction has held back.
 #[derive(Clone, Copy, Debug)]
 struct Reprieve {
     /// The messages from this offset on stay.

@@ -10,7 +10,7 @@ use super::dedup::{Id, StoredPublish};
 use alloc::collections::{BTreeMap, VecDeque};
 use core::ops::Range;
 
-/// See the module.
+/// The publishes with a text id that one log remembers.
 #[derive(Debug, Default)]
 pub(crate) struct TextIds {
     /// The latest publish of each id.

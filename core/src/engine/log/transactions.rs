@@ -25,7 +25,7 @@ const NO_MARKER: u64 = u64::MAX;
 /// Tree nodes and lists can be half empty. Beside them are the checkpoint, and a copy while the file is written.
 const MEMORY_PER_ENCODED_BYTE: u64 = 4;
 
-/// See the module.
+/// The state of Kafka's transactions in one running log.
 #[derive(Debug, Default)]
 pub(super) struct Transactions {
     index: TransactionIndex,

@@ -50,7 +50,7 @@ pub(super) struct BatchLocation {
     pub(super) is_plain: bool,
 }
 
-/// See the module.
+/// A cache of verified and unpacked batches, shared by all topics.
 #[derive(Clone, Default)]
 pub(crate) struct UnpackedCache(Rc<RefCell<CacheState>>);
 

@@ -33,7 +33,7 @@ const TOMBSTONE_PASSES: u64 = 8;
 /// The keys of a pass, and the offset of the next message that has to go or needs a stamp.
 type NextToCompact = (Rc<CompactionKeys>, Option<u64>);
 
-/// See the module.
+/// Chooses the next topic to compact, and drives its pass through the segments.
 pub(super) struct Compaction {
     topics: OrderedMap<PartitionId, CompactionProgress>,
     pass: Option<Pass>,

@@ -28,7 +28,7 @@ use alloc::rc::Rc;
 /// The time between a failed attempt and the next.
 const RETRY_MS: u64 = 1_000;
 
-/// See the module.
+/// Adds a feature to the data format while the broker serves.
 pub(super) struct FeatureUpgrade {
     storage: Rc<LogStorage>,
     copies: Option<SharedCopies>,

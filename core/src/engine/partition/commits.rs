@@ -28,7 +28,7 @@ const COMMIT_BYTES: usize = 192;
 /// Stands for all groups in the metrics, while their commits are not loaded.
 const UNKNOWN_GROUPS: &str = "(commits not loaded)";
 
-/// See the module.
+/// The durable commits of Kafka's groups in one partition.
 #[derive(Default)]
 pub(super) struct Commits {
     /// Each of these groups is in `of_topic` too.

@@ -275,7 +275,7 @@ impl Group {
         self.holder.as_ref().is_some_and(is_busy) || !self.is_settled()
     }
 
-    /// Where the next delivery to the holder starts. See the module.
+    /// Where the next delivery to the holder starts. For a named consumer that is the committed offset.
     pub(super) fn next_delivery(&self) -> Option<(Offset, Option<Hint>)> {
         let holder = self.holder.as_ref()?;
         Some(match holder.consumer {

@@ -105,7 +105,7 @@ use unfinished::RemovedJobs;
 /// The memory for a group (P13).
 const GROUP_BYTES: u64 = 640;
 
-/// See the module.
+/// One log of messages, with its ordered groups, its work queues and its waiting operations.
 ///
 /// # How to drive it
 ///

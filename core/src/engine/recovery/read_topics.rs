@@ -10,7 +10,7 @@ use crate::engine::ordered::OrderedMap;
 use alloc::vec::Vec;
 use core::mem;
 
-/// See the module.
+/// The topics that a start has read so far, with a bound on the memory of their remembered ids.
 pub(super) struct ReadTopics<T> {
     by_index: OrderedMap<usize, T>,
     /// The remembered publishes of a topic, if they may be forgotten.

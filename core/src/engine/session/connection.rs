@@ -65,7 +65,7 @@ enum CloseStage {
     Closed,
 }
 
-/// See the module.
+/// The input, codec, replies and flow control of one connection.
 pub(super) struct Session {
     pub(super) caller: CallerControl,
     /// What its connection tells about it, without AUTH.

@@ -31,7 +31,7 @@ pub(super) fn split(operation: u64) -> (u64, u32) {
     (operation & ((1 << NUMBER_BITS) - 1), (operation >> NUMBER_BITS) as u32)
 }
 
-/// See the module.
+/// The running scripts of one session.
 #[derive(Default)]
 pub(super) struct Scripts {
     running: OrderedMap<u64, RunningScript>,

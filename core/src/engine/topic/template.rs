@@ -5,7 +5,7 @@ use crate::engine::queue_settings::QueueSettings;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// See the module.
+/// The work queues and ordered groups that each new partition of a topic gets.
 #[derive(Clone, Default)]
 pub(crate) struct Template {
     pub(crate) queues: Vec<QueueTemplate>,

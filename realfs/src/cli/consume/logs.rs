@@ -8,7 +8,7 @@ use plimsoll_client::{Client, Error};
 use plimsoll_core::engine::format::layout;
 use std::time::{Duration, Instant};
 
-/// See the module.
+/// The logs that `consume` reads in turn.
 pub(super) struct Logs {
     topic: String,
     all: Vec<Log>,

@@ -62,7 +62,7 @@ impl Entry {
     }
 }
 
-/// See the module.
+/// All schedules, and the time at which each is due.
 pub(super) struct ScheduleTable {
     entries: OrderedMap<ScheduleKey, Box<Entry>>,
     /// By wall time.

@@ -15,7 +15,7 @@ pub(super) const ENTRY_BYTES: usize = 96;
 /// How long a client has to report that it has taken up a partition which it is told to revoke.
 const LATE_REPORT_MS: u64 = 30_000;
 
-/// See the module.
+/// One member of a modern group, with its current and its target assignment.
 #[derive(Default)]
 pub(super) struct Member {
     pub(super) state: MemberState,

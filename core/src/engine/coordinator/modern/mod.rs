@@ -33,7 +33,7 @@ use member::{ENTRY_BYTES, Member};
 const GROUP_BYTES: usize = 4096;
 const TOPIC_BYTES: usize = 192;
 
-/// See the module.
+/// A Kafka group whose partitions the broker assigns.
 #[derive(Default)]
 pub(super) struct ModernGroup {
     pub(super) group_type: GroupType,

@@ -15,7 +15,7 @@ const STEP_IDS: usize = 256;
 const SEARCH_EVERY_MS: u64 = 1_000;
 const REPORT_EVERY_MS: u64 = 60_000;
 
-/// See the module.
+/// Removes transactional ids that are idle.
 #[derive(Default)]
 pub(super) struct Expiry {
     /// A search continues after this entry of [`TransactionalIds::idle`].

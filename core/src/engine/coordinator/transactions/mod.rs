@@ -44,7 +44,7 @@ use expiry::Expiry;
 use ids::TransactionalIds;
 use markers::MarkerQueue;
 
-/// See the module.
+/// The coordinator of Kafka's transactions.
 pub(super) struct Transactions {
     ids: TransactionalIds,
     expiry: Expiry,

@@ -22,7 +22,7 @@ use crate::engine::io::Io;
 use alloc::rc::Rc;
 use core::cell::{OnceCell, RefCell};
 
-/// See the module.
+/// The disk, caches, history and access to the commit log that all logs of a data directory share.
 pub(crate) struct LogStorage {
     /// A takeover can come at any time, so readers of committed messages wait for the store (P24). Not while the
     /// primary of a pair serves alone.

@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 use core::mem;
 
-/// See the module.
+/// The work that logs and groups have queued for the commit log, and its state as they see it.
 #[derive(Default)]
 pub(crate) struct Sharing {
     /// `None`: the directory has no commit log yet.

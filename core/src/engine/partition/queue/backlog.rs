@@ -20,7 +20,7 @@ const READY_BYTES: u64 = 40;
 const BLOCKED_BYTES: u64 = 16;
 const KEY_BYTES: u64 = 128;
 
-/// See the module.
+/// The messages that a work queue has read and not delivered yet, in the order of delivery.
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
     index: BacklogIndex,

@@ -13,7 +13,7 @@ const JOBS_FEW: usize = 10;
 /// The memory for a job beside its worker's name, with the spare room of the list.
 const JOB_BYTES: u64 = 2 * size_of::<DoneJob>() as u64;
 
-/// See the module.
+/// The jobs that a queue has confirmed most recently.
 pub(super) struct DoneJobs {
     /// The oldest first.
     latest: VecDeque<DoneJob>,

@@ -46,7 +46,7 @@ const CLOCK_CHECK_MS: u64 = 500;
 /// The first pause before a damaged message is read again. It doubles up to [`DAMAGED_MS`].
 const FIRST_PAUSE_MS: u64 = 100;
 
-/// See the module.
+/// Reads messages ahead of the consumers, to fill the backlog.
 pub(super) struct LookAhead {
     /// There may be scheduled messages below this offset.
     pub(super) suspected: Offset,

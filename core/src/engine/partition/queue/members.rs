@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 const MEMBERS_MAX: usize = 1000;
 const MEMBER_BYTES: u64 = 400;
 
-/// See the module.
+/// The named Redis consumers of one work queue.
 pub(super) struct Members {
     seen: OrderedMap<Rc<str>, Instant>,
     memory: Reservation,

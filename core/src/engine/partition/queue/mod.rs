@@ -88,7 +88,7 @@ const PENDING_ALWAYS: u64 = 16;
 /// Packing spares so many messages of the backlog one by one, and everything behind them. All clients wait for the list.
 const PACKED_AROUND_MAX: usize = 100_000;
 
-/// See the module.
+/// One work queue in one partition.
 pub(super) struct Queue {
     /// The folder of its name.
     name: String,

@@ -12,7 +12,7 @@ const CONSUMERS_MAX: usize = 256;
 /// Each job of a batch may take one lease. But the consumer may have dropped them, so it waits at most so many.
 const LEASES_MAX: u64 = 16;
 
-/// See the module.
+/// For each consumer: a batch whose leases have expired, and on which it may still be working.
 #[derive(Debug, Default)]
 pub(super) struct Overdue(OrderedMap<Consumer, Batch>);
 

@@ -9,7 +9,7 @@ const SLOW_MS_WITHOUT_OTHERS: u64 = 300_000;
 /// Each finished job lowers the remembered time by this fraction, so a single outlier is forgotten.
 const DECAY: u64 = 64;
 
-/// See the module.
+/// The usual run time of the jobs of one queue.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RunTimes {
     slowest_recent_ms: Option<u64>,

@@ -19,7 +19,7 @@ pub(super) const NOTE_MS_MAX: u64 = 60_000;
 const NOTES_MAX: usize = 1 << 14;
 const NOTE_BYTES: u64 = 96;
 
-/// See the module.
+/// The jobs that workers still run after losing their leases.
 #[derive(Debug, Default)]
 pub(super) struct StillRunning {
     /// By the number of the worker, and the job.

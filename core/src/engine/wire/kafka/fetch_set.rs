@@ -70,7 +70,7 @@ impl FetchEntry {
     }
 }
 
-/// See the module.
+/// The partitions that one consumer fetches, and what is remembered of them between its requests.
 #[derive(Default)]
 pub(super) struct FetchSet {
     entries: Vec<Option<FetchEntry>>,

@@ -74,7 +74,7 @@ message::request! {
     }
 }
 
-/// The codec of one connection. See the module.
+/// Decodes Kafka's requests and encodes the responses, for one connection.
 pub(super) struct KafkaCodec {
     connection: Rc<RefCell<Connection>>,
     traits: Traits,

@@ -19,7 +19,7 @@ const AUTOMATON_BYTES_MAX: usize = 128 << 10;
 /// The compiler is recursive.
 const NESTING_MAX: u32 = 32;
 
-/// See the module.
+/// A regular expression that selects topics by their whole names.
 pub(super) struct Pattern {
     engine: PikeVM,
     cache: Cache,

@@ -87,7 +87,7 @@ pub(super) fn publish(
     awaited.with(body, limits)
 }
 
-/// The codec of one connection. See the module.
+/// Decodes the requests of the line protocol and encodes the replies, for one connection.
 #[derive(Debug)]
 pub(crate) struct LineCodec {
     limits: Limits,

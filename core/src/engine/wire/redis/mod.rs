@@ -43,7 +43,7 @@ const LIST_STRINGS_MAX: usize = PENDING_CEILING as usize + 16;
 /// The most bytes of such a command, if the limits for messages allow less. An id takes at most 29.
 const LIST_BYTES_MAX: usize = 16 << 20;
 
-/// The codec of one connection. See the module.
+/// Decodes Redis's commands and encodes the replies, for one connection.
 #[derive(Debug)]
 pub(crate) struct RedisCodec {
     state: State,
