@@ -355,6 +355,10 @@ impl SimDisk {
         Some(ino)
     }
 
+    pub(crate) fn file_count(&self) -> u64 {
+        self.files.len() as u64
+    }
+
     /// Every path with its bytes (`None`: a directory), as the process sees them.
     pub fn tree(&self) -> Tree {
         let mut tree = Tree::new();

@@ -22,6 +22,8 @@ enum Pause {
 
 /// A broker that keeps its disks busy for so many effects, while no client sends anything, never comes to rest.
 const EFFECTS_MAX: u64 = 200_000;
+/// It gets so many more for each file of the primary, because a start may have to make all its copies anew.
+const EFFECTS_PER_FILE_MAX: u64 = 400;
 
 /// Newer effects overtake an older one at most so often. Otherwise a healthy disk would seem to hang.
 const REORDERED_MAX: u64 = 300;
@@ -85,7 +87,7 @@ impl World {
     pub(super) fn until_quiet(&mut self, only: Option<CopyId>) -> Flow {
         // The broker delays a force briefly, to gather more messages.
         let gathered_ns = self.now_ns() + MILLIS / 4;
-        for _ in 0..EFFECTS_MAX {
+        for _ in 0..self.effects_max() {
             if !self.execute_one(only)? {
                 if self.now_ns() >= gathered_ns {
                     return Ok(());
@@ -94,6 +96,10 @@ impl World {
             }
         }
         fail("P22", "the disks never come to rest")
+    }
+
+    fn effects_max(&self) -> u64 {
+        EFFECTS_MAX + EFFECTS_PER_FILE_MAX * self.disk().file_count()
     }
 
     pub(super) fn wait(&mut self, ms: u64) -> Flow {
@@ -111,7 +117,7 @@ impl World {
 
     fn run_for_ns(&mut self, ns: u64, is_done: &dyn Fn(&World) -> bool) -> Flow<bool> {
         let end_ns = self.now_ns() + ns;
-        for _ in 0..EFFECTS_MAX {
+        for _ in 0..self.effects_max() {
             if is_done(self) || self.now_ns() >= end_ns || !self.machine.is_running() {
                 return Ok(is_done(self));
             }
