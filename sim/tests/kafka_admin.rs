@@ -63,6 +63,16 @@ fn a_lag_monitor_sees_commits_and_their_deletion_also_if_it_comes_first() {
 }
 
 #[test]
+fn p2_a_topic_that_kafka_deletes_and_creates_begins_at_offset_0() {
+    let (mut k, topic) = (Kafka::new(plain()), json!({"topics": [{"name": "t"}]}));
+    for _ in 0..2 {
+        assert_eq!(k.call("CreateTopics", topic.clone())["topics"][0].int("error"), 0);
+        assert_eq!(k.produce(("t", 0), &records::batch(ANYBODY, &[record("k", Some("v"))])), Ok(0));
+        assert_eq!(k.call("DeleteTopics", topic.clone())["topics"][0].int("error"), 0);
+    }
+}
+
+#[test]
 fn a_monitor_can_commit_how_far_it_has_read() {
     for has_empty_topic in [false, true] {
         let mut k = with_topic();

@@ -142,10 +142,16 @@ pub(super) fn deletion_sent(history: &mut History, topic: usize, sent: &OpenRequ
     }
 }
 
-/// A topic was created. If Redis's DEL has deleted it in this process, it uses none of its old ids (P2).
+/// A topic was created. If Redis's DEL has deleted it in this process, it uses none of its old ids. Without a
+/// DEL it begins at 0 (P2).
 pub(super) fn continues_ids(history: &mut History, topic: usize) -> Check {
     const DAY_MS: i64 = 24 * 3_600_000;
     let [log] = history.topics[topic].logs[..] else { return Ok(()) };
+    let mut deletions = history.logs.iter().filter(|it| it.topic == topic).flat_map(|it| &it.deletions);
+    if history.logs[log].first > 0 && !deletions.any(|deletion| deletion.is_by_redis) {
+        let (name, first) = (history.address(log), history.logs[log].first);
+        return broken("P2", format!("{name} begins at {first}, though no DEL has deleted it"));
+    }
     let Some(old) = history.logs[..log].iter().rfind(|it| (it.topic, it.index) == (topic, 0)) else { return Ok(()) };
     let [DeletionRequest { sent, forward_ms, is_by_redis: true }] = old.deletions[..] else { return Ok(()) };
     let (first, end) = (history.logs[log].first, old.durable_end(sent));

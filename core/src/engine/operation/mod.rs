@@ -37,6 +37,9 @@ pub(crate) struct Operation {
     /// It belongs to a command for streams. Its client expects that a publish creates its topic, that a consumer may have any number of
     /// messages, and that one without messages is listed.
     pub(crate) is_for_streams: bool,
+    /// It belongs to a command of Redis, so a topic that it deletes or creates continues its ids (P2). Kafka's
+    /// operations have `is_for_streams` too, but their topics begin anew.
+    pub(crate) continues_ids: bool,
     /// The name of a topic stands for all its partitions, and the reply tells the partition.
     pub(crate) knows_partitions: bool,
     /// It was passed to one partition, but takes the messages of any (`partition/rotation.rs`).

@@ -78,6 +78,7 @@ impl Rig {
             received: Instant(1),
             deadline: None,
             is_for_streams: false,
+            continues_ids: false,
             knows_partitions: false,
             is_in_rotation: false,
             is_held_change: false,

@@ -156,6 +156,11 @@ impl Session {
         self.codec.as_ref().is_some_and(|codec| codec.finds_primary())
     }
 
+    /// See [`Codec::has_streams`].
+    pub(super) fn has_streams(&self) -> bool {
+        self.codec.as_ref().is_some_and(|codec| codec.has_streams())
+    }
+
     /// Only Kafka's protocol finds the primary.
     pub(super) fn speaks_kafka(&self) -> bool {
         self.finds_primary()
@@ -294,6 +299,7 @@ impl Session {
             received: self.last_request,
             deadline: None,
             is_for_streams,
+            continues_ids: is_for_streams,
             knows_partitions: self.knows_partitions,
             is_in_rotation: false,
             is_held_change: false,

@@ -112,9 +112,12 @@ impl Turn {
             (self.next, self.work) = (Next::Request(request), meter::REQUEST);
             return match self.admit(cx, session, id, !session.knows_partitions) {
                 // A script names single logs, also if the name of one stands for more.
-                NextInput::Run(op) => {
-                    NextInput::Run(Operation { knows_partitions: false, needs: session.needs_of_script(), ..op })
-                }
+                NextInput::Run(op) => NextInput::Run(Operation {
+                    knows_partitions: false,
+                    continues_ids: session.has_streams(),
+                    needs: session.needs_of_script(),
+                    ..op
+                }),
                 refused => refused,
             };
         }

@@ -73,6 +73,11 @@ pub(crate) trait Codec {
     /// Tells it what kind of broker it speaks for, before the first request to that broker.
     fn set_traits(&mut self, _traits: Traits) {}
 
+    /// Whether its protocol has the commands for streams.
+    fn has_streams(&self) -> bool {
+        false
+    }
+
     /// Whether its clients ask any broker which one serves. A standby answers them.
     fn finds_primary(&self) -> bool {
         false

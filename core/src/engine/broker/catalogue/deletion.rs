@@ -72,7 +72,7 @@ impl Catalogue {
         }
         if let Some(deletion) = self.deleting.get_mut(key) {
             deletion.operations.push(op.id);
-            deletion.is_by_redis |= op.is_for_streams;
+            deletion.is_by_redis |= op.continues_ids;
             return Ok(Outcome::Pending);
         }
         partitions.check_undamaged(name)?;
@@ -80,7 +80,7 @@ impl Catalogue {
         partitions.topic(name)?;
         let ids = self.unname(cx, partitions, name, key);
         self.begin_deletion(cx, partitions, key, ids, Some(op.id));
-        self.deleting.get_mut(key).expect("it has just begun").is_by_redis = op.is_for_streams;
+        self.deleting.get_mut(key).expect("it has just begun").is_by_redis = op.continues_ids;
         Ok(Outcome::Pending)
     }
 

@@ -237,7 +237,7 @@ impl Catalogue {
         let (TopicConfig { settings, kafka }, maker) = (config.into(), op.caller.address());
         let settings = settings_of_new(cx, partitions, name, settings)?;
         if settings.partitions() == 1 {
-            return self.begin_log(cx, partitions, name, TopicConfig { settings, kafka }, maker, op.is_for_streams);
+            return self.begin_log(cx, partitions, name, TopicConfig { settings, kafka }, maker, op.continues_ids);
         }
         let folder = &*names::folder(name);
         if partitions.quarantined().contains_key(folder) {

@@ -89,6 +89,10 @@ impl Codec for RedisCodec {
         }
     }
 
+    fn has_streams(&self) -> bool {
+        true
+    }
+
     fn unfinished_bytes(&self) -> Option<u64> {
         self.commands.multi.memory()
     }
