@@ -3,7 +3,7 @@
 //! Text is UTF-8, or UTF-16 if its byte order mark (BOM) says so. A line ends with LF or CRLF. CR alone ends a line
 //! only in input that has no LF, so that a CR inside a message stays there.
 
-use encoding_rs::{Encoding, UTF_8};
+use encoding_rs::UTF_8;
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use memchr::memchr;
 use std::borrow::Cow;
@@ -58,18 +58,18 @@ pub(crate) struct LineReader<'a> {
 }
 
 impl<'a> LineReader<'a> {
-    /// Waits for the first bytes of the input. A line longer than `bytes_max` may be cut short, but stays longer than
+    /// Waits for the first byte of the input. A line longer than `bytes_max` may be cut short, but stays longer than
     /// `bytes_max`. The caller must refuse it and stop.
     pub(crate) fn new(input: impl Read + 'a, bytes_max: u64) -> io::Result<Self> {
         // With a larger buffer, lines could wait here where `has_line` does not see them.
-        let mut input = BufReader::with_capacity(UTF8_BOM.len(), input);
-        let start = input.fill_buf()?;
-        let decoded: Box<dyn Read + 'a> = match Encoding::for_bom(start) {
-            Some(_) => Box::new(DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(input)),
+        let mut input = BufReader::with_capacity(1, input);
+        let decoded: Box<dyn Read + 'a> = match input.fill_buf()? {
             // A terminal reports the end of input only once, so a second read would wait.
-            None if start.is_empty() => Box::new(io::empty()),
-            // The decoder would wait for three bytes, and the first line in a pipe can be shorter.
-            None => Box::new(input),
+            [] => Box::new(io::empty()),
+            // The decoder waits for three bytes, and the first line in a pipe can be shorter. So it gets only input
+            // that can begin with the BOM of UTF-16.
+            [0xfe | 0xff] => Box::new(DecodeReaderBytesBuilder::new().strip_bom(true).build(input)),
+            _ => Box::new(input),
         };
         Ok(LineReader { terminator: None, is_raw: false, ..LineReader::raw(decoded, bytes_max) })
     }
@@ -177,8 +177,8 @@ mod tests {
             ("Ċ\n上\n😀\n", &["Ċ", "上", "😀"]),
         ] {
             for bytes in [text.into(), utf16(text, u16::to_le_bytes), utf16(text, u16::to_be_bytes)] {
-                for bytes_max in 2..20 {
-                    assert_eq!(lines(LineReader::new(Pieces { bytes: &bytes, bytes_max }, 4).unwrap()), expected);
+                for bytes_max in 1..20 {
+                    assert_eq!(lines(LineReader::new(Pieces { bytes: &bytes, bytes_max }, 3).unwrap()), expected);
                 }
             }
         }
@@ -198,7 +198,7 @@ mod tests {
 
     #[test]
     fn a_line_that_was_cut_is_over_the_limit() {
-        assert!(lines(LineReader::new("\u{feff}abcdef\rghi\n".as_bytes(), 3).unwrap())[0].len() > 3);
+        assert!(lines(LineReader::new("\u{feff}abcd\refg\n".as_bytes(), 3).unwrap())[0].len() > 3);
     }
 
     #[test]

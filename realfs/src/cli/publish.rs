@@ -469,7 +469,7 @@ fn push_all(
     settle(args, publisher)
 }
 
-/// Waits while there is no input (a person types, or `tail -f`). Meanwhile the messages that were sent get their replies.
+/// Waits while there is no input (a person types, or `tail -f`). Meanwhile it takes the outstanding replies.
 fn await_input(args: &Args, file: &File, publisher: &mut Outlet<'_>, lines: &Lines) -> Result<(), Failure> {
     if !is_ready(file, Duration::ZERO) {
         settle(args, publisher)?;
