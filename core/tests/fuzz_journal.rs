@@ -2,14 +2,14 @@
 //! -p plimsoll-core fuzz_journal` runs the fuzzer.
 
 use crate::seeded;
-use plimsoll_core::format::journal::{Kept, Operation, Replayed};
+use plimsoll_core::engine::format::journal::{JournalState, Operation, PendingMessage};
 
 /// Reads any bytes as operations of a journal. Either they are no operation, or the operation encodes to the same
 /// bytes. A checkpoint of the final state must give the same state again.
 #[test]
 fn fuzz_journal() {
     seeded::check!(20).with_type::<Vec<(u8, Vec<u8>)>>().for_each(|frames| {
-        let mut state = Replayed::default();
+        let mut state = JournalState::default();
         for (kind, rest) in frames {
             let bytes = [&[kind % 7], &rest[..]].concat();
             let Some(operation) = Operation::parse(&bytes) else {
@@ -23,8 +23,8 @@ fn fuzz_journal() {
             }
             assert!(state.pending.keys().all(|offset| *offset < state.next));
         }
-        let mut again = Replayed::default();
-        let pending: Vec<(u64, Kept)> = state.pending.iter().map(|(offset, kept)| (*offset, *kept)).collect();
+        let mut again = JournalState::default();
+        let pending: Vec<(u64, PendingMessage)> = state.pending.iter().map(|(offset, kept)| (*offset, *kept)).collect();
         let checkpoint = Operation::Checkpoint { next: state.next, sequence: state.sequence, pending };
         assert_eq!(again.apply(&checkpoint.encode(), 0), Some(()));
         assert_eq!(again, state);

@@ -2,8 +2,9 @@
 //! runs the fuzzer.
 
 use crate::seeded;
-use plimsoll_core::format::frame::{self, Decoded, HEADER_BYTES, Kind, Salt};
-use plimsoll_core::format::message::Message;
+use plimsoll_core::engine::format::frame;
+use plimsoll_core::engine::format::frame::{Decoded, HEADER_BYTES, Kind, Salt};
+use plimsoll_core::engine::format::message::Message;
 
 /// The input becomes the payload of a frame with a valid checksum, so that the fuzzer gets past the checksum. The rest
 /// of the input then changes bytes of the frame.
@@ -34,7 +35,7 @@ fn fuzz_record() {
                     assert!(messages.iter().map(|(offset, _)| *offset).eq(found.offset..found.offset + found.count));
                     assert!(messages.iter().map(|(_, message)| message.bytes()).sum::<usize>() < payload.len());
                 } else {
-                    assert!(found.kind != Kind::Batch || found.record_batch().is_some());
+                    assert!(found.kind != Kind::PlainBatch || found.record_batch().is_some());
                 }
                 if let Some(message) = Message::parse(found.payload) {
                     let parts: usize = message.headers().map(|(name, value)| name.len() + value.len()).sum();

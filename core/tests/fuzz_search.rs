@@ -4,8 +4,9 @@
 //! `cargo test` runs it as a plain test. `cargo bolero test -p plimsoll-core search` runs a coverage-guided fuzzer.
 
 use crate::seeded;
-use plimsoll_core::format::frame::{self, Decoded, Salt};
-use plimsoll_core::recovery::search::{Evidence, Found, Place, Search, Work};
+use plimsoll_core::engine::format::frame;
+use plimsoll_core::engine::format::frame::{Decoded, Salt};
+use plimsoll_core::engine::format::search::{Evidence, FramePosition, Search, SearchOutcome, Work};
 
 const SALT: Salt = Salt(0x5eed_0001);
 const POSITION: u64 = 4096;
@@ -21,7 +22,7 @@ fn search() {
         bytes.chunks(usize::from(*piece) + 1).for_each(|piece| search.push(piece));
         let found = search.finish();
         assert_bounded(found.work, bytes.len() as u64);
-        assert_eq!(Found { work: Work::default(), ..found }, naive(&bytes, u64::from(*expected)));
+        assert_eq!(SearchOutcome { work: Work::default(), ..found }, naive(&bytes, u64::from(*expected)));
     });
 }
 
@@ -43,8 +44,8 @@ fn mend(bytes: &mut [u8], every: usize) {
     }
 }
 
-fn naive(bytes: &[u8], expected: u64) -> Found {
-    let mut found = Found::default();
+fn naive(bytes: &[u8], expected: u64) -> SearchOutcome {
+    let mut found = SearchOutcome::default();
     let mut at = 0;
     while at < bytes.len() {
         let Decoded::Frame(frame) = frame::decode(&bytes[at..], SALT) else {
@@ -57,7 +58,7 @@ fn naive(bytes: &[u8], expected: u64) -> Found {
         }
         let position = POSITION + at as u64;
         found.frames += 1;
-        found.first.get_or_insert(Place { position, offset: frame.offset });
+        found.first.get_or_insert(FramePosition { position, offset: frame.offset });
         if let Some(durable) = frame.evidence()
             && found.evidence.is_none_or(|strongest| durable > strongest.durable)
         {

@@ -5,16 +5,21 @@
 
 #![allow(unexpected_cfgs, reason = "`cargo bolero` sets `fuzzing`")]
 
-use bolero::bolero_engine::{driver::Options, input, panic};
+use bolero::bolero_engine::driver::Options;
+use bolero::bolero_engine::{input, panic};
 use proptest::prelude::Rng;
 use proptest::test_runner::{Config, RngAlgorithm, RngSeed, TestRunner};
 use std::fmt::Debug;
+// The unit tests of the core have this file too, and no prelude with these.
+use std::string::ToString;
+use std::vec::Vec;
+use std::{format, vec};
 
 /// As `bolero::check!`. Without a fuzzer, it tries this number of inputs.
 #[cfg(not(fuzzing))]
 macro_rules! check {
     ($cases:expr) => {
-        bolero::TestTarget::new($crate::seeded::Engine { cases: $cases })
+        bolero::TestTarget::new(seeded::Engine { cases: $cases })
     };
 }
 #[cfg(fuzzing)]

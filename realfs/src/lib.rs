@@ -20,15 +20,3 @@ mod replay;
 mod schedule_json;
 pub mod server;
 mod text;
-
-// Released paths of what has moved.
-#[deprecated(note = "use the package `plimsoll-client`")]
-pub mod client;
-#[deprecated(note = "use `server`")]
-pub mod driver;
-#[doc(hidden)]
-pub use server::disk;
-#[doc(hidden)]
-pub mod report {
-    pub use crate::server::LogFormat;
-}

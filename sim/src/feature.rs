@@ -7,7 +7,6 @@ macro_rules! named {
     ($(#[$doc:meta])* $name:ident { $($variant:ident => $word:literal, $meaning:literal;)* }) => {
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-        #[non_exhaustive]
         pub enum $name {
             $(#[doc = $meaning] $variant,)*
         }

@@ -56,8 +56,6 @@ mod paths;
 #[cfg(feature = "checks")]
 pub mod promise;
 #[cfg(feature = "checks")]
-mod released;
-#[cfg(feature = "checks")]
 pub mod report;
 #[cfg(feature = "checks")]
 pub mod shrink;
@@ -70,7 +68,4 @@ pub mod tape;
 #[cfg(feature = "checks")]
 pub mod trace;
 #[cfg(feature = "checks")]
-mod verdict;
-
-#[cfg(feature = "checks")]
-pub use released::{jobs, streams, world};
+pub mod verdict;

@@ -8,9 +8,8 @@ use crate::copies::mutant::CopyMutant;
 use crate::disk::EffectKind;
 use crate::notice::Notice;
 use crate::paths;
-use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, FileId, IoError, Outcome, ReplyPart};
+use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, Outcome, ReplyPart};
 use plimsoll_core::engine::format::frame::{self, Decoded, LogId, Salt};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::watermark::{self, Slot};
@@ -431,7 +430,7 @@ impl Mutation {
             Mutant::DropWriteOfJournal => 4,
             _ => 1,
         };
-        let happens = self.is_nth(every, is_concerned && EffectKind::for_effect(effect) == Some(kind));
+        let happens = self.is_nth(every, is_concerned && EffectKind::of(effect) == Some(kind));
         if happens { tampering } else { Tampering::None }
     }
 

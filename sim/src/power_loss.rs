@@ -1,16 +1,16 @@
 //! Cuts the power of a broker while it takes messages, and counts which answered messages are lost. `plimsoll demo` shows the
 //! result.
 //!
-//! This only shows what the levels mean. [`world`](crate::world) is what checks the promises.
+//! This only shows what the levels mean. [`explore`](crate::explore) is what checks the promises.
 
 use crate::disk::{EXT4, Options, Seeded, SimDisk};
-use crate::driver::{START_TIME, process::Process};
+use crate::driver::START_TIME;
+use crate::driver::process::Process;
 use bytes::Bytes;
-use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::api::{ByLevel, Level};
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::effect::{ConnectionId, EffectId};
 use plimsoll_core::engine::event::Event;
 
 /// Messages of one level.
@@ -113,7 +113,7 @@ impl Demo {
     }
 
     fn execute(&mut self, id: EffectId) {
-        let result = self.process.disk.run(id, None);
+        let result = self.process.disk.execute(id, None);
         self.process.now.monotonic_ns += EFFECT_NS;
         self.process.events.push_back(Event::Completed { id, result });
         self.handle_events();

@@ -2,9 +2,9 @@
 
 use crate::common::{plain, started};
 use crate::kafka_client::request;
-use plimsoll_core::access::{Identity, Right, Rights, User, Users};
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::access::{Identity, Right, Rights, User, Users};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_sim::harness::Harness;
 use plimsoll_sim::passwords;
 use serde_json::json;
@@ -63,7 +63,7 @@ fn a_client_gets_a_place_that_is_free_by_its_first_request() {
 
 fn with_a_producer(memory_bytes: u64) -> Harness {
     let (mut rights, mut users) = (Rights::default(), Users::default());
-    rights.add(Right::Publish, "*").unwrap();
+    rights.grant(Right::Publish, "*").unwrap();
     let _ = users.insert(User { name: "anna".into(), hash: passwords::hash("secret"), rights });
     started(Config { users: Some(users), memory_bytes, ..plain() })
 }

@@ -3,9 +3,10 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, IoErrorKind};
-use plimsoll_core::format::frame::{self, Decoded, Kind};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{Effect, IoErrorKind};
+use plimsoll_core::engine::format::frame;
+use plimsoll_core::engine::format::frame::{Decoded, Kind};
 use plimsoll_sim::harness::Harness;
 
 /// A PUBB request with these messages.
@@ -45,8 +46,13 @@ fn a_batch_is_one_frame_and_each_message_has_an_offset() {
         frames.push((frame.kind, frame.offset, frame.count));
         at += frame.size();
     }
-    let expected =
-        [(Kind::Message, 0, 1), (Kind::Batch, 1, 3), (Kind::Batch, 4, 1), (Kind::Batch, 5, 2), (Kind::Message, 7, 1)];
+    let expected = [
+        (Kind::Message, 0, 1),
+        (Kind::PlainBatch, 1, 3),
+        (Kind::PlainBatch, 4, 1),
+        (Kind::PlainBatch, 5, 2),
+        (Kind::Message, 7, 1),
+    ];
     assert_eq!(frames, expected);
     h.kill_and_restart(plain());
     let c = h.connect();
@@ -294,7 +300,7 @@ fn p7_an_inconsistent_batch_is_invalid() {
         &[0, 0, 0, 0],
     ] {
         let mut disk = h.disk.clone();
-        frame::encode(disk.file_mut(&segment(0)), salt, 1, 1, Kind::Batch as u8, 0, |out| {
+        frame::encode(disk.file_mut(&segment(0)), salt, 1, 1, Kind::PlainBatch as u8, 0, |out| {
             out.extend_from_slice(inside)
         });
         let mut h = Harness::with_disk(plain(), disk);

@@ -3,9 +3,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::IoErrorKind;
-use plimsoll_core::settings::{Setting, Settings};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::IoErrorKind;
+use plimsoll_core::engine::settings::{Setting, Settings};
 use plimsoll_sim::harness::Harness;
 use std::cell::Cell;
 

@@ -1,10 +1,10 @@
 //! The exhaustive mode on small workloads: the part that is fast enough for every run of the tests. `plimsoll-sim
 //! enumerate` does all of it.
 
-use plimsoll_sim::enumerate::{Settings, Workload, enumerate, workloads_v2};
+use plimsoll_sim::enumerate::{Settings, WORKLOADS, Workload, enumerate};
 
 fn workload(name: &str) -> &'static Workload {
-    workloads_v2().find(|workload| workload.name == name).unwrap()
+    WORKLOADS.iter().find(|workload| workload.name == name).unwrap()
 }
 
 fn settings(depth: usize, threads: usize) -> Settings {
@@ -14,7 +14,7 @@ fn settings(depth: usize, threads: usize) -> Settings {
 /// All workloads except those with too many states for a debug build.
 #[test]
 fn no_single_crash_breaks_a_promise() {
-    for workload in workloads_v2().filter(|workload| !matches!(workload.name, "rot" | "batch")) {
+    for workload in WORKLOADS.iter().filter(|workload| !matches!(workload.name, "rot" | "batch")) {
         let findings = enumerate(workload, &settings(1, 2), &|_| {}, &|_| {}).unwrap();
         assert_eq!(findings.broken, None, "{}", workload.name);
         let tally = findings.tallies[0];

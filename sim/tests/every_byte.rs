@@ -5,13 +5,13 @@
 //! The run samples the positions. `tests/long/all samples` tries all of them, with `PLIMSOLL_EVERY_BYTE=1`.
 
 use crate::common;
+use crate::common::repairer_that_aborts;
 
 use common::*;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::HaltKind;
-use plimsoll_core::format::frame::{self, Decoded};
-use plimsoll_core::format::layout;
-use plimsoll_core::recovery::repair::Repairer;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::HaltKind;
+use plimsoll_core::engine::format::frame::Decoded;
+use plimsoll_core::engine::format::{frame, layout};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -157,7 +157,7 @@ impl Trial {
         assert_eq!(h.disk.files(), damaged.files(), "{at}: a refusal changes nothing");
 
         let mut disk = damaged;
-        let mut repaired = run_tool(Repairer::new(in_place()), &mut disk);
+        let mut repaired = run_tool(repairer_that_aborts(None, in_place()), &mut disk);
         // The only thing that a person has to do: the number of a format can't be guessed.
         if told.contains("unknown-format") || told.contains("has format ") {
             let asks = match &repaired {
@@ -166,7 +166,7 @@ impl Trial {
             };
             assert!(asks, "{at}: {repaired:?}");
             disk.put(path, self.whole.file(path).unwrap());
-            repaired = run_tool(Repairer::new(in_place()), &mut disk);
+            repaired = run_tool(repairer_that_aborts(None, in_place()), &mut disk);
         }
         let repaired = repaired.unwrap_or_else(|sentence| panic!("{at}: {sentence}"));
         assert_eq!(repaired.questions, [""; 0], "{at}");

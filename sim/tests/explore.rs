@@ -4,7 +4,7 @@ use plimsoll_sim::batch;
 use plimsoll_sim::excuse::Obligations;
 use plimsoll_sim::explore::{self, Preset};
 use plimsoll_sim::tape::{Decider, Tape};
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 
 /// The seeds must be clean, and reach each entry of the census at least so often.
 fn check_seeds(preset: Preset, seeds: u64, least: &[(&str, u64)]) -> Obligations {

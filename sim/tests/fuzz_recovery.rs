@@ -3,12 +3,12 @@
 //!
 //! `cargo test` runs it as a plain test. `cargo bolero test -p plimsoll-sim recovery` runs a coverage-guided fuzzer.
 
-use crate::common;
-use crate::seeded;
+use crate::{common, seeded};
 
 use common::*;
-use plimsoll_core::effect::HaltKind;
-use plimsoll_core::format::frame::{self, Kind, Salt};
+use plimsoll_core::engine::effect::HaltKind;
+use plimsoll_core::engine::format::frame;
+use plimsoll_core::engine::format::frame::{Kind, Salt};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 
 #[test]
@@ -68,13 +68,13 @@ fn make_frames(bytes: &mut [u8], every: usize, salt: Salt) {
         // The frame can be of any kind, known or unknown.
         let kind = match bytes[position + 1] {
             0..64 => Kind::Message as u8,
-            64..128 => Kind::Batch as u8,
+            64..128 => Kind::PlainBatch as u8,
             kind => kind,
         };
         let mut frame = Vec::new();
         let mut body = bytes[position + 29..position + 29 + size].to_vec();
         // For a batch, the numbers at its beginning are right, or nearly right.
-        if kind == Kind::Batch as u8 && size > 9 {
+        if kind == Kind::PlainBatch as u8 && size > 9 {
             let length = size as u8 - 8 - bytes[position + 3] / 100;
             body[..9].copy_from_slice(&[0, 0, 0, 1 + bytes[position + 4] / 200, 0, 0, 0, length, 0]);
         }

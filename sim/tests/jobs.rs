@@ -1,11 +1,12 @@
 //! Jobs: messages for later, the order by key, the settings of a queue, texts as ids, and failed jobs (P6, P15, P16).
 
+use crate::common::repairer_that_aborts;
 use crate::common::{HUNDRED, in_place, plain, reports, run_tool, small_with, started};
 use crate::kafka_client::Kafka;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::recovery::repair::{Repair, Repairer};
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::damage::repair::Repair;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::settings::Setting;
 use plimsoll_sim::harness::Harness;
 use serde_json::json;
 
@@ -69,7 +70,7 @@ impl Shop {
         self.h.stop();
         let mut disk = self.h.disk.clone();
         damage(disk.file_mut(path));
-        let repair = run_tool(Repairer::new(in_place()), &mut disk).expect("a repair");
+        let repair = run_tool(repairer_that_aborts(None, in_place()), &mut disk).expect("a repair");
         self.h = Harness::with_disk(self.config.clone(), disk);
         self.h.start();
         self.client = self.h.connect();
@@ -171,7 +172,7 @@ fn p6_a_repair_of_the_journal_loses_no_scheduled_message_and_none_comes_early() 
     for (path, at) in places {
         let mut disk = whole.clone();
         disk.file_mut(&path).iter_mut().skip(at).take(2).for_each(|byte| *byte ^= 1);
-        run_tool(Repairer::new(in_place()), &mut disk).expect("a repair");
+        run_tool(repairer_that_aborts(None, in_place()), &mut disk).expect("a repair");
         let mut h = Harness::with_disk(config.clone(), disk);
         h.start();
         let mut shop = Shop { client: h.connect(), h, config: config.clone() };

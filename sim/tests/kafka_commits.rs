@@ -1,11 +1,12 @@
 //! What the commits of Kafka's groups mean for retention, and how long they stay (P5, P6, P11, P12, P13).
 
+use crate::common::repairer_that_aborts;
 use crate::common::{HUNDRED, in_place, plain, publish, reports, run_tool, small};
 use crate::kafka_client::{Kafka, at, only_partition, request, result};
-use plimsoll_core::config::{Config, ConfigV2};
-use plimsoll_core::effect::{Effect, IoErrorKind};
-use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
-use plimsoll_core::recovery::repair::Repairer;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{Effect, IoErrorKind};
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::format::layout::KAFKA_COMMITS;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use plimsoll_sim::kafka::wire::{Parts, from_bytes};
 use serde_json::json;
@@ -25,10 +26,10 @@ fn filled(partitions: u32) -> Kafka {
     k
 }
 
-fn with_settings(change: impl FnOnce(&mut ConfigV2)) -> Kafka {
-    let mut config = ConfigV2::from(plain());
+fn with_settings(change: impl FnOnce(&mut Config)) -> Kafka {
+    let mut config = Config::from(plain());
     change(&mut config);
-    let mut h = Harness::with_disk_v2(config, NaiveDisk::default());
+    let mut h = Harness::with_disk(config, NaiveDisk::default());
     h.start();
     let mut k = Kafka { client: h.connect(), h, config: plain() };
     k.expect("CREATE @t", "CREATED t");
@@ -110,7 +111,7 @@ pub(crate) fn damaged(mut k: Kafka, topic: &str, texts: &[&str]) -> NaiveDisk {
 }
 
 fn repaired(mut disk: NaiveDisk) -> Kafka {
-    let repair = run_tool(Repairer::new(in_place()), &mut disk).expect("a repair");
+    let repair = run_tool(repairer_that_aborts(None, in_place()), &mut disk).expect("a repair");
     assert!(repair.hurts.iter().any(|hurt| hurt.note.contains("commits of Kafka's groups are lost")), "{repair:?}");
     Kafka::on(disk, small())
 }
@@ -406,7 +407,7 @@ fn p11_a_commit_is_not_refused_because_the_broker_tries_for_room() {
 
 #[test]
 fn p13_a_topic_has_more_kafka_groups_than_others_and_a_limit_for_them() {
-    assert_eq!(ConfigV2::default().kafka_groups_max, 100_000);
+    assert_eq!(Config::default().kafka_groups_max, 100_000);
     let mut k = with_settings(|config| config.kafka_groups_max = 1100);
     (0..1100).for_each(|number| commit(&mut k, &format!("g{number}"), 0, 0));
     k.restart();

@@ -2,9 +2,9 @@
 
 use crate::common::plain;
 use crate::kafka_client::{Kafka, at, only_partition, record, request};
-use plimsoll_core::access::{Identity, Right, Rights, User, Users};
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::access::{Identity, Right, Rights, User, Users};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_sim::disk::Seeded;
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::records;
@@ -235,7 +235,7 @@ fn p14_a_quiet_partition_is_refused_as_soon_as_the_right_is_revoked() {
     let hash = passwords::hash("secret");
     let allowing = |right: Right| {
         let (mut rights, mut users) = (Rights::default(), Users::default());
-        rights.add(right, "*").unwrap();
+        rights.grant(right, "*").unwrap();
         let _ = users.insert(User { name: "anna".into(), hash: hash.clone(), rights });
         Config { users: Some(users), ..plain() }
     };

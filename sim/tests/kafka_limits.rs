@@ -2,10 +2,10 @@
 
 use crate::common::{plain, reports, small};
 use crate::kafka_client::{Kafka, at, only_partition, record, request, result};
-use plimsoll_core::access::{Identity, Right, Rights, User, Users};
-use plimsoll_core::config::Config;
-use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::access::{Identity, Right, Rights, User, Users};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX};
 use plimsoll_sim::kafka::codes::*;
@@ -166,7 +166,7 @@ fn a_consumer_gets_everything_in_responses_that_keep_to_its_limit() {
 /// `anna` may see every topic, and do nothing else.
 fn with_an_observer() -> Kafka {
     let (mut rights, mut users) = (Rights::default(), Users::default());
-    rights.add(Right::Observe, "*").unwrap();
+    rights.grant(Right::Observe, "*").unwrap();
     let _ = users.insert(User { name: "anna".into(), hash: passwords::hash("secret"), rights });
     let mut k = Kafka::new(Config { users: Some(users), ..plain() });
     k.client = k.h.connect_as("sim:1", Identity::Named("anna".into()));

@@ -1,14 +1,14 @@
 //! What a restart leaves of the members of Kafka's groups (P23), and what operators can delete beside them.
 
+use crate::common::repairer_that_aborts;
 use crate::common::{HUNDRED, in_place, is_log_io, plain, publish, reports, run_tool, small};
 use crate::kafka_client::{Kafka, at, only_partition, request};
 use crate::kafka_commits::damaged;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::{ConnectionId, Effect, IoErrorKind};
-use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
-use plimsoll_core::format::restored_history;
-use plimsoll_core::format::topic_file::render_format_with_history;
-use plimsoll_core::recovery::repair::Repairer;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{ConnectionId, Effect, IoErrorKind};
+use plimsoll_core::engine::format::layout::KAFKA_COMMITS;
+use plimsoll_core::engine::format::topic_file::render_format_with_history;
+use plimsoll_core::engine::format::{layout, restored_history};
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::wire::{Parts, from_bytes};
 use serde_json::{Value, json};
@@ -449,7 +449,7 @@ fn p23_members_join_again_after_each_repair() {
         k.restart();
         assert_eq!(error(&mut k, "Heartbeat", &member), 0);
         let mut disk = damaged(k, "t", &[HUNDRED]);
-        run_tool(Repairer::new(in_place()), &mut disk).expect("a repair");
+        run_tool(repairer_that_aborts(None, in_place()), &mut disk).expect("a repair");
         k = Kafka::on(disk, plain());
         k.restart();
         assert_eq!(error(&mut k, "Heartbeat", &member), UNKNOWN_MEMBER_ID);

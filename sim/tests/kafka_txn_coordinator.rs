@@ -1,14 +1,14 @@
 //! The coordinator of Kafka's transactions (P24): its rules, its timers, and what crashes, full disks and damage leave.
 
+use crate::common::repairer_that_aborts;
 use crate::common::{in_place, is_log_force, plain, reports, run_tool, small};
 use crate::kafka_client::{Kafka, only_partition, record, request};
 use crate::kafka_commits::damaged;
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer};
-use plimsoll_core::config::{Config, ConfigV2};
-use plimsoll_core::effect::{ConnectionId, Effect};
-use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
-use plimsoll_core::format::restored_format;
-use plimsoll_core::recovery::repair::Repairer;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{ConnectionId, Effect};
+use plimsoll_core::engine::format::layout::KAFKA_COMMITS;
+use plimsoll_core::engine::format::{layout, restored_format};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::compression::NONE;
@@ -27,18 +27,18 @@ fn one() -> [Record; 1] {
     [record("k", Some(VALUE))]
 }
 
-fn broker(config: impl Into<ConfigV2>) -> Kafka {
-    let config: ConfigV2 = config.into();
-    let mut h = Harness::with_disk_v2(config.clone(), NaiveDisk::default());
+fn broker(config: impl Into<Config>) -> Kafka {
+    let config: Config = config.into();
+    let mut h = Harness::with_disk(config.clone(), NaiveDisk::default());
     h.start();
-    let mut k = Kafka { client: h.connect(), h, config: config.v1 };
+    let mut k = Kafka { client: h.connect(), h, config };
     k.expect("CREATE @a\nCREATE @b\nPUB DURABLE input", "CREATED a | CREATED b | OK 0 DURABLE");
     assert_eq!(k.commit(INPUT, json!({"offset": 0})), 0);
     k
 }
 
 /// The open transaction has a record in `A` and in `B`, and moves the group `g` from 0 to 1.
-fn with_open(config: impl Into<ConfigV2>) -> (Kafka, Producer) {
+fn with_open(config: impl Into<Config>) -> (Kafka, Producer) {
     let mut k = broker(config);
     let mut producer = k.txn_init("app");
     assert_eq!([A, B].map(|place| k.txn_append(&mut producer, place, &one())), [0, 0]);
@@ -378,7 +378,7 @@ fn p24_a_transaction_can_have_more_partitions_than_a_native_one_has_parts() {
 #[test]
 fn p24_offsets_take_effect_at_the_commit_and_no_deletion_or_expiry_overtakes_them() {
     for (commits, expected) in [(COMMIT, 1), (ABORT, 7)] {
-        let mut config = ConfigV2::from(plain());
+        let mut config = Config::from(plain());
         config.kafka_group_expiry_ms = 1000;
         let (mut k, producer) = with_open(config);
         assert_eq!(k.commit(INPUT, json!({"offset": 7})), 0);
@@ -459,7 +459,7 @@ fn p24_a_producer_that_has_timed_out_gets_the_next_epoch_unless_it_has_a_success
 
 #[test]
 fn p22_only_idle_ids_expire() {
-    let mut config = ConfigV2::from(plain());
+    let mut config = Config::from(plain());
     config.transactional_id_expiry_ms = 1000;
     let (mut k, producer) = with_open(config);
     let idle = Vec::from_iter((0..300).map(|number| k.txn_init(&format!("idle {number}"))));
@@ -472,7 +472,7 @@ fn p22_only_idle_ids_expire() {
 
 #[test]
 fn p13_many_ids_leave_memory_to_others_and_expire_early() {
-    let mut config = ConfigV2::from(Config { memory_bytes: 1 << 20, ..plain() });
+    let mut config = Config::from(Config { memory_bytes: 1 << 20, ..plain() });
     config.transaction_timeout_ms_max = TIMEOUT_MS;
     let (mut k, producer) = with_open(config);
     let refusal = (0..300).find_map(|number| k.txn_try_init(&format!("{number:01000}"), 1000).err());
@@ -676,7 +676,7 @@ fn p24_no_open_transaction_commits_after_a_repair_even_if_the_damaged_files_are_
     for (topic, text) in [("b", VALUE), (KAFKA_COMMITS, "offset default")] {
         let (k, producer) = with_open(plain());
         let mut repaired = damaged(k, topic, &[text]);
-        run_tool(Repairer::new(in_place()), &mut repaired).expect("a repair");
+        run_tool(repairer_that_aborts(None, in_place()), &mut repaired).expect("a repair");
         let mut disk = NaiveDisk::default();
         for (path, bytes) in repaired.files().iter().filter(|(path, _)| !layout::is_in(path, layout::DAMAGED)) {
             disk.put(path, bytes);

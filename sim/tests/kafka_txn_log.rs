@@ -4,8 +4,8 @@ use crate::common::{HUNDRED, fail_while, is_log_force, is_reserve, plain, report
 use crate::kafka_client::{Kafka, record, request};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer, READ_UNCOMMITTED};
 use crate::kafka_txn_read::{ids, redis};
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{Effect, IoErrorKind};
 use plimsoll_sim::disk::{Options, POSIX, Seeded, SimDisk};
 use plimsoll_sim::harness::NaiveDisk;
 use plimsoll_sim::kafka::compression::NONE;
@@ -56,7 +56,9 @@ fn power_losses(k: &mut Kafka, act: impl FnOnce(&mut Kafka)) -> Vec<NaiveDisk> {
     let first = k.h.effects.len();
     act(k);
     let (mut disk, mut left) = (SimDisk::new(Options::new(&POSIX)), Vec::new());
-    for (at, (id, effect)) in k.h.effects.iter().enumerate().filter(|(_, (_, effect))| SimDisk::takes(effect)) {
+    for (at, (id, effect)) in
+        k.h.effects.iter().enumerate().filter(|(_, (_, effect))| plimsoll_sim::disk::Target::of(effect).is_some())
+    {
         if at >= first && (left.is_empty() || matches!(effect, Effect::Force { .. } | Effect::ForceDir { .. })) {
             left.push(after_power_loss(disk.clone(), at as u64));
         }

@@ -11,10 +11,10 @@ mod single_fault;
 mod transactions;
 mod witnesses;
 
-use plimsoll_core::config::Config;
+use plimsoll_core::engine::config::Config;
 use plimsoll_core::planted::Planted;
 use plimsoll_sim::batch;
-use plimsoll_sim::enumerate::{Settings, enumerate, replay, workloads_v2};
+use plimsoll_sim::enumerate::{Settings, WORKLOADS, enumerate, replay};
 use plimsoll_sim::mutant::Mutant;
 
 #[global_allocator]
@@ -90,7 +90,7 @@ const CONTROLS: [(Planted, &str, usize, &str); 61] = [
 fn every_control_is_found_and_can_be_replayed() {
     let mut wrong = Vec::new();
     for (bug, name, depth, promise) in CONTROLS {
-        let workload = workloads_v2().find(|workload| workload.name == name).unwrap();
+        let workload = WORKLOADS.iter().find(|workload| workload.name == name).unwrap();
         let settings = Settings { depth: Some(depth), threads: 1, states_max: 100_000, first_only: true };
         let plant = move |config: &mut Config| config.planted = Some(bug);
         let findings = enumerate(workload, &settings, &plant, &|_| {}).unwrap();

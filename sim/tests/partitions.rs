@@ -2,10 +2,10 @@
 
 use crate::common::{plain, small_with};
 use crate::kafka_client::Kafka;
-use plimsoll_core::access::{Right, Rights, User, Users};
-use plimsoll_core::config::Config;
-use plimsoll_core::copies::Needed;
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::access::{Right, Rights, User, Users};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::settings::Setting;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 use plimsoll_sim::passwords;
@@ -104,7 +104,7 @@ fn p14_rights_are_those_for_the_topic() {
     k.expect("CREATE @other partitions=2\nCREATE @u\nCREATE @u#1", "CREATED …CREATED …CREATED …");
     let (mut rights, mut users) = (Rights::default(), Users::default());
     for (right, topics) in [(Right::Publish, "t"), (Right::Consume, "t"), (Right::Consume, "u")] {
-        rights.add(right, topics).unwrap();
+        rights.grant(right, topics).unwrap();
     }
     users.insert(User { name: "anna".into(), hash: passwords::hash("secret"), rights });
     k.config.users = Some(users);

@@ -3,16 +3,16 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, Halt, HaltKind, IoErrorKind};
-use plimsoll_core::event::Event;
-use plimsoll_core::format::frame::{self, Kind};
-use plimsoll_core::format::offset_file::encode_offset;
-use plimsoll_core::format::topic_file::TopicToml;
-use plimsoll_core::format::watermark::{self, Slot, Watermark};
-use plimsoll_core::recovery::Inspector;
-use plimsoll_core::recovery::inspect::{Conclusion, DirectoryFindings, FirstInvalid, conclude};
-use plimsoll_sim::disk::SimDisk;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{Effect, Halt, HaltKind, IoErrorKind};
+use plimsoll_core::engine::event::Event;
+use plimsoll_core::engine::format::frame::Kind;
+use plimsoll_core::engine::format::offset_file::encode_offset;
+use plimsoll_core::engine::format::topic_file::TopicToml;
+use plimsoll_core::engine::format::watermark::{Slot, Watermark};
+use plimsoll_core::engine::format::{frame, watermark};
+use plimsoll_core::engine::recovery::Inspector;
+use plimsoll_core::engine::recovery::inspect::{Conclusion, DirectoryInspection, FirstInvalid, conclude};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -142,7 +142,7 @@ fn truncated(disk: &NaiveDisk, end: u64) -> String {
 }
 
 /// Runs an inspector over a disk.
-fn inspect(disk: &NaiveDisk) -> (Result<DirectoryFindings, String>, NaiveDisk) {
+fn inspect(disk: &NaiveDisk) -> (Result<DirectoryInspection, String>, NaiveDisk) {
     let mut disk = disk.clone();
     disk.close_all();
     let mut inspector = Inspector::new();
@@ -609,7 +609,8 @@ fn p7_a_topic_file_that_is_damaged_or_missing() {
     disk.take_away(toml);
     refused(&disk, "topic-unreadable");
     // With another log id no slot and no frame belongs to this log.
-    let other = TopicToml { log_id: [0; 16], ..TopicToml::parse(text.as_bytes()).expect("a topic file") };
+    let mut other = TopicToml::parse(text.as_bytes()).expect("a topic file");
+    other.log_id = [0; 16];
     disk.put(toml, other.render().as_bytes());
     refused(&disk, "watermark-unreadable");
 }
@@ -1179,7 +1180,7 @@ fn p11_a_segment_whose_shorter_copy_has_no_room_is_cut() {
 fn stop_before_nth(h: &mut Harness, nth: usize) {
     let seen = Rc::new(Cell::new(0));
     h.stop_before(move |effect, _| {
-        let on_disk = SimDisk::takes(effect);
+        let on_disk = plimsoll_sim::disk::Target::of(effect).is_some();
         seen.set(seen.get() + usize::from(on_disk));
         on_disk && seen.get() == nth + 1
     });

@@ -1,10 +1,10 @@
 //! REDRIVE: dead letters come back for all readers, once (P6, P14, P16).
 
 use crate::common::plain;
-use plimsoll_core::access::{Right, Rights, User, Users};
-use plimsoll_core::config::Config;
-use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::access::{Right, Rights, User, Users};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 use plimsoll_sim::passwords;
@@ -170,8 +170,8 @@ fn p14_it_needs_the_rights_to_consume_the_letters_and_to_publish() {
             harness.ask(owner, request.as_bytes());
         }
         let (mut rights, mut users) = (Rights::default(), Users::default());
-        rights.add(Right::Publish, publish).unwrap();
-        rights.add(Right::Consume, consume).unwrap();
+        rights.grant(Right::Publish, publish).unwrap();
+        rights.grant(Right::Consume, consume).unwrap();
         users.insert(User { name: "anna".into(), hash: passwords::hash("secret"), rights });
         harness.kill_and_restart(Config { users: Some(users), ..plain() });
         let anna = harness.connect();

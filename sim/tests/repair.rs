@@ -2,15 +2,16 @@
 //! any step of a repair changes nothing about that.
 
 use crate::common;
+use crate::common::repairer_that_aborts;
 
 use common::*;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, EffectId, FileId, HaltKind, IoErrorKind};
-use plimsoll_core::event::Event;
-use plimsoll_core::format::copies_file::Membership;
-use plimsoll_core::format::layout;
-use plimsoll_core::format::offset_file::encode_offset;
-use plimsoll_core::recovery::repair::{GroupOffset, Healed, Options, Repair, Repairer};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::damage::repair::{GroupOffset, Healed, Options, Repair};
+use plimsoll_core::engine::effect::{Effect, EffectId, FileId, HaltKind, IoErrorKind};
+use plimsoll_core::engine::event::Event;
+use plimsoll_core::engine::format::copies_file::Membership;
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::format::offset_file::encode_offset;
 use plimsoll_sim::disk::{self, Fault, POSIX, Seeded, SimDisk, Vandal};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::collections::VecDeque;
@@ -64,7 +65,7 @@ fn served(disk: &NaiveDisk) -> String {
 
 pub(crate) fn repaired(disk: &NaiveDisk, options: Options) -> (NaiveDisk, Repair) {
     let mut disk = disk.clone();
-    let repair = run_tool(Repairer::new(options), &mut disk).expect("a repair");
+    let repair = run_tool(repairer_that_aborts(None, options), &mut disk).expect("a repair");
     (disk, repair)
 }
 
@@ -147,7 +148,7 @@ fn a_whole_directory_needs_nothing() {
 fn only_the_named_topic_is_repaired() {
     let mut disk = directory();
     flip(&mut disk, 1);
-    let other = run_tool(Repairer::new(Options { topic: Some("other".into()), ..in_place() }), &mut disk);
+    let other = run_tool(repairer_that_aborts(None, Options { topic: Some("other".into()), ..in_place() }), &mut disk);
     assert_eq!(other, Err("there is no topic other".into()));
     let (disk, repair) = repaired(&disk, Options { topic: Some("default".into()), ..in_place() });
     assert_eq!((repair.hurts.len(), repair.kept_in.as_deref()), (1, Some("damaged/1")));
@@ -158,7 +159,7 @@ fn only_the_named_topic_is_repaired() {
 fn a_topic_that_the_healer_has_given_up_can_be_named() {
     let mut healed = Healed::default();
     healed.missing.push(layout::topic("other"));
-    let repairer = Repairer::after(healed, Options { topic: Some("other".into()), ..in_place() });
+    let repairer = repairer_that_aborts(Some(healed), Options { topic: Some("other".into()), ..in_place() });
     assert_eq!(run_tool(repairer, &mut directory()), Ok(Repair::default()));
 }
 
@@ -248,7 +249,7 @@ fn a_marker_that_comes_back_costs_nothing() {
     let mut disk = directory();
     flip(&mut disk, 9);
     let mut last_marker = Vec::new();
-    let repair = run_watched(Repairer::new(in_place()), &mut disk, &mut |disk, effect| {
+    let repair = run_watched(repairer_that_aborts(None, in_place()), &mut disk, &mut |disk, effect| {
         if matches!(effect, Effect::Remove { path } if path == layout::REPAIRING) {
             last_marker = disk.file(layout::REPAIRING).expect("the marker").to_vec();
         }
@@ -314,7 +315,7 @@ pub(crate) enum Trouble {
 
 /// Repairs, and then loses power. `None`: the power was lost before the repair had ended.
 pub(crate) fn repair_until(disk: &mut SimDisk, trouble: Trouble, seed: u64) -> Option<Result<Repair, String>> {
-    let mut repairer = Repairer::new(in_place());
+    let mut repairer = repairer_that_aborts(None, in_place());
     let mut events = VecDeque::from([Event::Start]);
     let mut changes = 0;
     while let Some(event) = events.pop_front() {
@@ -449,7 +450,7 @@ fn a_repaired_directory_stands_behind_its_copies() {
 #[test]
 fn a_search_for_missing_partitions_fails_if_it_cannot_list_the_topics() {
     let mut h = started(plain());
-    let (mut tool, mut effects) = (plimsoll_core::recovery::missing_partitions(), Vec::new());
+    let (mut tool, mut effects) = (plimsoll_core::engine::recovery::missing_partitions(), Vec::new());
     assert_eq!(tool.handle(h.now(), Event::Start, &mut effects), None);
     let (id, list) = effects.pop().expect("it lists the topics");
     let result = h.disk.fail(&list, IoErrorKind::Other);

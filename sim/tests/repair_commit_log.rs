@@ -1,13 +1,15 @@
 //! Repair of a directory whose broker was killed, so that its commit log has what the files of the topics lack.
 
+use crate::common::repairer_that_aborts;
 use crate::common::*;
 use crate::repair::{Trouble, files_of, repair_until, repaired, settled};
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::Effect;
-use plimsoll_core::format::frame::{self, Decoded};
-use plimsoll_core::format::layout::{self, COMMIT_LOG};
-use plimsoll_core::recovery::Inspector;
-use plimsoll_core::recovery::repair::{GroupOffset, Options, Repair, Repairer};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::damage::repair::{GroupOffset, Options, Repair};
+use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::engine::format::frame::Decoded;
+use plimsoll_core::engine::format::layout::COMMIT_LOG;
+use plimsoll_core::engine::format::{frame, layout};
+use plimsoll_core::engine::recovery::Inspector;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 
 const GROUP: &str = "topics/a/groups/g.offset";
@@ -51,10 +53,13 @@ fn killed() -> NaiveDisk {
     h.kill(config());
     unwritten.iter().for_each(|(bytes, path)| h.disk.put(path, bytes));
     let findings = run_tool(Inspector::new(), &mut h.disk).expect("findings");
-    let logs =
-        findings.topics.iter().flat_map(|topic| topic.with_queues()).filter(|log| log.in_commit_log().count() > 0);
+    let logs = findings
+        .topics
+        .iter()
+        .flat_map(|topic| topic.with_queues())
+        .filter(|log| log.frames_in_commit_log().count() > 0);
     let behind: Vec<_> =
-        logs.map(|log| (log.full_name(), log.in_commit_log().next().expect("a frame").offset)).collect();
+        logs.map(|log| (log.full_name(), log.frames_in_commit_log().next().expect("a frame").offset)).collect();
     assert_eq!(behind.iter().map(|(name, _)| &name[..]).collect::<Vec<_>>(), ["a", "a/q", "b"]);
     assert_eq!((behind[0].1, behind[2].1), (2, 4));
     h.disk
@@ -230,7 +235,7 @@ fn a_damaged_commit_log_is_not_repaired_for_one_topic() {
     let mut disk = killed();
     flip(&mut disk, COMMIT_LOG, "a2");
     let before = disk.files();
-    let refused = run_tool(Repairer::new(Options { topic: Some("a".into()), ..in_place() }), &mut disk);
+    let refused = run_tool(repairer_that_aborts(None, Options { topic: Some("a".into()), ..in_place() }), &mut disk);
     assert!(refused.expect_err("a refusal").ends_with("without --topic"));
     assert_eq!(disk.files(), before);
 }
@@ -299,7 +304,8 @@ fn p9_p10_a_repair_can_lose_power_or_fail_at_each_step() {
 fn the_commit_log_is_forced_before_a_topic_gets_its_frames() {
     let (mut disk, mut effects) = (killed(), Vec::new());
     flip(&mut disk, "a", "a0");
-    run_watched(Repairer::new(in_place()), &mut disk, &mut |_, effect| effects.push(effect.clone())).expect("a repair");
+    run_watched(repairer_that_aborts(None, in_place()), &mut disk, &mut |_, effect| effects.push(effect.clone()))
+        .expect("a repair");
     let mut before = traced(&effects).into_iter().map(|(line, _)| line).take_while(|line| !line.starts_with("create"));
     assert!(before.any(|line| line == format!("force {}", first_segment(COMMIT_LOG))));
 }

@@ -5,10 +5,10 @@ use crate::kafka_client::Kafka;
 use crate::kafka_txn_client::{ABORT, COMMIT};
 use crate::kafka_txn_keep::letters;
 use crate::repair::{Trouble, files_of, repair_until, settled};
-use plimsoll_core::config::Config;
-use plimsoll_core::format::{frame, layout};
-use plimsoll_core::recovery::repair::{Decisions, Options, RepairV2, RepairerV2};
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::damage::repair::{Decisions, Options, Repair, Repairer};
+use plimsoll_core::engine::format::{frame, layout};
+use plimsoll_core::engine::settings::Setting;
 use plimsoll_sim::harness::NaiveDisk;
 use proptest::prelude::*;
 use serde_json::json;
@@ -88,10 +88,10 @@ fn served(disk: &NaiveDisk) -> Served {
     Served { messages, jobs, unread, input_offset: k.committed(INPUT), aborts: reports(&k.h, "TRANSACTION_ABORTED") }
 }
 
-fn repair(disk: &mut NaiveDisk, options: Options, commits_others: Option<bool>) -> RepairV2 {
+fn repair(disk: &mut NaiveDisk, options: Options, commits_others: Option<bool>) -> Repair {
     let mut decisions = Decisions::default();
     decisions.commits_others = commits_others;
-    run_tool(RepairerV2::deciding(None, options, decisions), disk).expect("a repair")
+    run_tool(Repairer::new(None, options, decisions), disk).expect("a repair")
 }
 
 /// The path and the bytes of each frame below this directory.
@@ -191,7 +191,7 @@ fn p12_a_flipped_bit_changes_no_setting_and_a_lost_file_removes_nothing_until_th
         assert_eq!(disk.file(FILE), whole.file(FILE), "{position}");
     }
     let mut disk = without(&whole, FILE);
-    assert!(repair(&mut disk, in_place(), None).repair.hurts[0].note.contains("plimsoll topic alter"));
+    assert!(repair(&mut disk, in_place(), None).hurts[0].note.contains("plimsoll topic alter"));
     assert_eq!(served(&disk), served(&whole));
     let mut k = Kafka::on(disk, config());
     k.expect("ALTER @jobs retain-ms=default", "ALTERED jobs");
@@ -209,8 +209,8 @@ fn p24_any_lost_marker_and_any_lost_state_of_the_coordinator_costs_nothing() {
     for frame in markers.chain(frames(&whole, COMMITS)) {
         for topic in [None, frame.0.split('/').nth(1).map(String::from)] {
             let mut disk = zeroed(&whole, &frame);
-            let RepairV2 { repair, losses, .. } = repair(&mut disk, Options { topic, ..in_place() }, None);
-            assert!(repair.kept_in.is_some() && losses.messages == 0, "{frame:?} {repair:?}");
+            let repair = repair(&mut disk, Options { topic, ..in_place() }, None);
+            assert!(repair.kept_in.is_some() && repair.losses.messages == 0, "{frame:?} {repair:?}");
             assert_eq!(served(&disk), before, "{frame:?} {repair:?}");
         }
     }
@@ -225,7 +225,7 @@ fn p24_the_offsets_of_a_lost_commit_come_back_also_if_its_producer_has_gone_on()
     k.txn(&mut producer, OUTPUT, &letters("k"), ABORT);
     let whole = stopped(k);
     let mut disk = zeroed(&whole, &frames(&whole, COMMITS)[commit]);
-    assert_eq!(repair(&mut disk, in_place(), None).repair.hurts[1].reason, "commit-restored");
+    assert_eq!(repair(&mut disk, in_place(), None).hurts[1].reason, "commit-restored");
     assert_eq!(served(&disk), served(&whole));
 }
 
@@ -235,7 +235,7 @@ fn p24_the_operator_decides_a_transaction_whose_outcome_nothing_shows() {
     let damaged = zeroed(&whole, frames(&whole, "topics/out").last().unwrap());
     let damaged = zeroed(&damaged, frames(&whole, COMMITS).last().unwrap());
     let mut disk = damaged.clone();
-    assert!(repair(&mut disk, in_place(), None).repair.questions[0].contains("--undecided"));
+    assert!(repair(&mut disk, in_place(), None).questions[0].contains("--undecided"));
     assert_eq!(disk.files(), damaged.files());
     assert_eq!(repair(&mut disk, in_place(), Some(true)).losses.messages, 0);
     assert_eq!(served(&disk), served(&whole));

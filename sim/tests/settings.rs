@@ -4,9 +4,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, IoErrorKind};
-use plimsoll_core::settings::{SETTINGS_V2, Setting};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{Effect, IoErrorKind};
+use plimsoll_core::engine::settings::{SETTINGS, Setting};
 use plimsoll_sim::harness::Harness;
 
 const TOML: &str = "topics/t/topic.toml";
@@ -30,7 +30,7 @@ fn the_settings_of_a_topic_have_priority_over_the_brokers_defaults() {
     let mut h = started(config.clone());
     let c = h.connect();
     assert_eq!(h.ask(c, b"CREATE @t retain-ms=5000 on-full=drop-oldest\n"), "CREATED t\n");
-    assert!(h.ask(c, b"SETTINGS @t\n").ends_with(&format!("END {}\n", SETTINGS_V2.len())));
+    assert!(h.ask(c, b"SETTINGS @t\n").ends_with(&format!("END {}\n", SETTINGS.len())));
     assert_eq!(setting(&mut h, "retain-ms"), "retain-ms 5000 topic");
     assert_eq!(setting(&mut h, "on-full"), "on-full drop-oldest topic");
     assert_eq!(setting(&mut h, "flush-messages"), "flush-messages 7 broker");

@@ -1,7 +1,7 @@
 //! A pair goes through every single fault. `tests/long/seeds` does that with more seeds.
 
 use plimsoll_sim::single_fault::{self, Case, Place};
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 
 fn is_clean_with_faults_in(place: Place) {
     let mut failed = Vec::new();

@@ -4,7 +4,7 @@
 use plimsoll_sim::batch::{self, Batch};
 use plimsoll_sim::mutant::Mutant;
 use plimsoll_sim::tape::Tape;
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 use std::fs;
 use std::path::Path;
 

@@ -7,13 +7,12 @@ use plimsoll_tests::broker::{Broker, Connection, binary, injecting_binary, serve
 use plimsoll_tests::mount::Image;
 use plimsoll_tests::takeovers::under_load;
 use std::collections::BTreeMap;
-use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 const DISK_BYTES: u64 = 64 << 20;
 /// How many messages are answered before something happens.

@@ -9,13 +9,12 @@ use plimsoll_tests::mount::{Image, room};
 use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::io::Write;
 use std::net::TcpStream;
 use std::path::PathBuf;
 use std::process::{Child, Command};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 pub(crate) fn space_ahead(run: &Run) -> String {
     fill_and_free(run, &["--segment-bytes", "1MiB"])

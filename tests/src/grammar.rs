@@ -1,7 +1,7 @@
 //! Random requests of the line protocol, made from the usage of each verb.
 
 use crate::draws::Draws;
-use plimsoll_core::protocol::line::usages;
+use plimsoll_core::engine::wire::line::usages;
 
 /// A message of a batch: its length, and five bytes.
 const MESSAGE: &[u8] = b"\0\0\0\x05hello";
@@ -145,28 +145,24 @@ fn split(text: &str, at: char) -> Vec<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::protocol::line::LineCodec;
-    use plimsoll_core::protocol::{Codec, Input, Limits, Next};
+    use plimsoll_core::engine::config::Config;
+    use plimsoll_sim::harness::Harness;
     use std::collections::BTreeSet;
 
     #[test]
     fn most_requests_are_valid_and_each_verb_occurs() {
         let mut grammar = Grammar::new(1);
-        let limits = Limits {
-            payload_bytes_max: 1 << 20,
-            batch_bytes_max: 1 << 20,
-            batch_messages_max: 1000,
-            lease_ms_max: 60_000,
-        };
+        let mut broker = Harness::new(Config::default());
+        broker.start();
         let (mut valid, mut verbs) = (0, BTreeSet::new());
         for _ in 0..5000 {
             let mut request = Vec::new();
             grammar.request(&mut request);
             let verb = request.split(|byte| b" \n".contains(byte)).next().expect("a verb").to_vec();
-            let mut input = Input::default();
-            input.push(request.into());
-            // The second is a script.
-            if let Next::Request(_) | Next::Answered(_) = LineCodec::new(limits).next(&mut input) {
+            let client = broker.connect();
+            let reply = broker.ask(client, &request);
+            broker.disconnect(client);
+            if !reply.starts_with("ERR BAD_") {
                 valid += 1;
                 verbs.insert(verb);
             }

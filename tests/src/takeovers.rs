@@ -5,10 +5,9 @@ use crate::broker::Broker;
 use crate::draws::Draws;
 use plimsoll_client::{Client, Level, Options, Outcome, Publication};
 use std::collections::{BTreeMap, VecDeque};
-use std::fs;
 use std::path::Path;
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 const IN_FLIGHT: u64 = 64;
 

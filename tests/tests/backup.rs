@@ -1,11 +1,10 @@
 //! `plimsoll backup` and `plimsoll restore`, the real program (P1, P5, P16).
 
 use plimsoll_tests::broker::{Broker, Connection, run};
-use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::thread;
+use std::{fs, thread};
 
 /// Small segments, so that most of them are closed.
 const SMALL: [&str; 2] = ["--segment-bytes", "16KiB"];

@@ -3,22 +3,21 @@
 
 use plimsoll_client::wire::{BatchParser, PAYLOAD_BYTES_CEILING, Progress, encode_publish};
 use plimsoll_client::{Client, Code, Delivered, Error, Level, Options, Publication};
-use plimsoll_core::format::frame;
-use plimsoll_core::protocol::line::LineCodec;
-use plimsoll_core::protocol::{self, ByLevel, Codec, Limits, Reply, percent};
+use plimsoll_core::engine::api::{self, ByLevel};
+use plimsoll_core::engine::format::percent;
+use plimsoll_core::engine::settings;
+use plimsoll_core::engine::wire::line::{encode_groups, encode_pending, encode_queues, encode_status};
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 
 #[test]
 fn levels_and_codes_are_the_brokers() {
-    assert_eq!(Level::ALL.map(Level::as_str)[..], protocol::Level::ALL.map(protocol::Level::as_str)[..]);
+    assert_eq!(Level::ALL.map(Level::as_str)[..], api::Level::ALL.map(api::Level::as_str)[..]);
     let codes: Vec<&str> = Code::ALL.iter().map(|code| code.as_str()).collect();
-    let mut words = plimsoll_core::error::Code::ALL.map(|(_, word)| word).to_vec();
+    let mut words = plimsoll_core::engine::error::Code::ALL.map(|(_, word)| word).to_vec();
     words.dedup();
-    // The released list of codes can't grow.
-    words.push("NOT_REPLICATED");
     assert_eq!(codes, words);
-    assert_eq!(PAYLOAD_BYTES_CEILING, frame::PAYLOAD_BYTES_CEILING);
+    assert_eq!(PAYLOAD_BYTES_CEILING, settings::PAYLOAD_BYTES_CEILING);
 }
 
 #[test]
@@ -40,15 +39,14 @@ fn keys_are_encoded_as_the_broker_does_it() {
 }
 
 /// What the client makes of a reply, whatever it asked.
-fn understood<T>(reply: Reply, ask: impl FnOnce(&mut Client) -> Result<T, Error>) -> T {
+fn understood<T>(encode: impl FnOnce(&mut Vec<u8>), ask: impl FnOnce(&mut Client) -> Result<T, Error>) -> T {
+    let mut bytes = Vec::new();
+    encode(&mut bytes);
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("an address").to_string();
     let broker = std::thread::spawn(move || {
         let (mut stream, _) = listener.accept().expect("a client");
         BufReader::new(&stream).read_line(&mut String::new()).expect("a request");
-        let mut bytes = Vec::new();
-        let limits = Limits { payload_bytes_max: 1, batch_bytes_max: 1, batch_messages_max: 1, lease_ms_max: 60_000 };
-        LineCodec::new(limits).encode(&mut bytes, &reply);
         stream.write_all(&bytes).expect("the client reads");
     });
     let mut client = Client::connect(&address, Options::default()).expect("somebody listens");
@@ -60,25 +58,24 @@ fn understood<T>(reply: Reply, ask: impl FnOnce(&mut Client) -> Result<T, Error>
 /// Gives each number another value, and expects to find it in the client's struct, and nothing else there. It doesn't compile when the broker's struct has a field that is not
 /// named here, or that the client hasn't.
 macro_rules! same_fields {
-    ($struct:ident, $name:ident, [$($number:ident),*], {$($sent:tt)*}, {$($field:ident: $value:expr),*}, $reply:expr, $ask:expr) => {{
+    ($struct:ident, $name:ident, [$($number:ident),*], {$($sent:tt)*}, {$($field:ident: $value:expr),*}, $encode:expr, $ask:expr) => {{
         let mut next = 0;
         $( next += 1; let $number = next; )*
         let $name = "a".to_owned();
-        let sent = protocol::$struct { $name: $name.clone(), $($number,)* $($sent)* };
+        let sent = api::$struct { $name: $name.clone(), $($number,)* $($sent)* };
         let mut expected = plimsoll_client::$struct::default();
         expected.$name = $name;
         $( expected.$number = $number; )*
         $( expected.$field = $value; )*
-        assert_eq!(understood($reply(sent), $ask), expected);
+        assert_eq!(understood(|out| $encode(out, sent), $ask), expected);
     }};
 }
 
 #[test]
 fn the_client_understands_every_field_of_a_status() {
     let mut marks = ByLevel::default();
-    (marks[protocol::Level::Accepted], marks[protocol::Level::Written], marks[protocol::Level::Durable]) =
-        (103, 102, 101);
-    marks[protocol::Level::Replicated] = 100;
+    (marks[api::Level::Accepted], marks[api::Level::Written], marks[api::Level::Durable]) = (103, 102, 101);
+    marks[api::Level::Replicated] = 100;
     same_fields!(
         TopicStatus,
         topic,
@@ -100,21 +97,21 @@ fn the_client_understands_every_field_of_a_status() {
         ],
         { marks, has_copies: true, log: 104, quarantined: None },
         { replicated: Some(100), durable: 101, written: 102, next: 103, log: Some(104) },
-        |status| Reply::Status(Box::new(status)),
+        |out, status| encode_status(out, &status),
         |client| client.status(None)
     );
     same_fields!(
         QueueStatus,
         group,
         [confirmed, next, ready, reserved, delayed, dying, waiting, journal_bytes, journal_forces, damaged, pending, consumers, scheduled, blocked],
+        { paused: true, dead_letters: 0, longest_ms: 0, slow: 0, details: api::JobCounts::default() },
         { paused: true },
-        { paused: true },
-        |queue| Reply::Queues(vec![queue]),
+        |out, queue| encode_queues(out, &[queue]),
         |client| Ok(client.queues(None)?.remove(0))
     );
     for held in [false, true] {
-        let sent = protocol::GroupStatus { group: "a".into(), committed: 1, lag: 2, held, paused: !held };
-        let found = understood(Reply::Groups(vec![sent]), |client| client.groups(None));
+        let sent = api::GroupStatus { group: "a".into(), committed: 1, lag: 2, held, paused: !held };
+        let found = understood(|out| encode_groups(out, &[sent]), |client| client.groups(None));
         let [found] = &found[..] else { panic!("{found:?}") };
         assert_eq!((&*found.group, found.committed, found.lag, found.held, found.paused), ("a", 1, 2, held, !held));
     }
@@ -122,8 +119,8 @@ fn the_client_understands_every_field_of_a_status() {
 
 #[test]
 fn the_client_understands_every_state_of_a_pending_message() {
+    use api::PendingState as Sent;
     use plimsoll_client::PendingState as Found;
-    use protocol::PendingState as Sent;
     let peer = || "192.0.2.1:5".to_owned();
     let states = [
         (
@@ -135,9 +132,15 @@ fn the_client_understands_every_state_of_a_pending_message() {
         (Sent::Dying, Found::Dying),
     ];
     for (sent, state) in states {
-        let message =
-            protocol::PendingStatus { offset: 1, deliveries: 2, idle_ms: 7, state: sent, error: Some("a b\n".into()) };
-        let found = understood(Reply::Pending(vec![message]), |client| client.pending(None, "q", 0, 1));
+        let message = api::PendingStatus {
+            offset: 1,
+            deliveries: 2,
+            idle_ms: 7,
+            state: sent,
+            error: Some("a b\n".into()),
+            run: None,
+        };
+        let found = understood(|out| encode_pending(out, &[message]), |client| client.pending(None, "q", 0, 1));
         let [found] = &found[..] else { panic!("{found:?}") };
         assert_eq!((found.offset, found.deliveries, found.idle_ms, &found.state), (1, 2, 7, &state));
         assert_eq!(found.error.as_deref(), Some("a b\n"));

@@ -1,12 +1,13 @@
 //! The byte blocks in docs/file-format.md must be exactly what the code writes.
 
-use plimsoll_core::format::compression::Decoders;
-use plimsoll_core::format::frame::{self, Decoded, Kind, LogId, PREFIX_BYTES, Salt};
-use plimsoll_core::format::journal::{Kept, Operation, Replayed};
-use plimsoll_core::format::message::{Batch, Head, Message};
-use plimsoll_core::format::offset_file::{encode_offset, parse_offset};
-use plimsoll_core::format::sidecar::{self, Entry, Sidecar};
-use plimsoll_core::format::watermark::{self, Slot};
+use plimsoll_core::engine::format::compression::Decoders;
+use plimsoll_core::engine::format::frame::{Decoded, Kind, LogId, PREFIX_BYTES, Salt};
+use plimsoll_core::engine::format::journal::{JournalState, Operation, PendingMessage};
+use plimsoll_core::engine::format::message::{Batch, Head, Message};
+use plimsoll_core::engine::format::offset_file::{encode_offset, parse_offset};
+use plimsoll_core::engine::format::sidecar::{Entry, Sidecar};
+use plimsoll_core::engine::format::watermark::Slot;
+use plimsoll_core::engine::format::{frame, sidecar, watermark};
 use plimsoll_tests::{page, workspace};
 
 const LOG_ID: LogId = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
@@ -66,7 +67,7 @@ fn a_batch() {
         batch.push(&Head::default(), value.len(), |out| out.extend_from_slice(value));
     }
     let mut out = Vec::new();
-    frame::encode(&mut out, salt(), 2, 2, Kind::Batch as u8, ACCEPTED_MS + 2000, |out| batch.encode(out));
+    frame::encode(&mut out, salt(), 2, 2, Kind::PlainBatch as u8, ACCEPTED_MS + 2000, |out| batch.encode(out));
     assert_golden("batch", &out);
     let bytes = golden("batch");
     let Decoded::Frame(frame) = frame::decode(&bytes, salt()) else { panic!("a frame") };
@@ -80,7 +81,7 @@ fn a_batch() {
 fn a_record_batch() {
     let (bytes, mut buffer) = (golden("record-batch"), Vec::new());
     let Decoded::Frame(stored) = frame::decode(&bytes, salt()) else { panic!("a frame") };
-    assert_eq!((stored.kind, stored.count, stored.producer()), (Kind::Batch, 2, Some((1 << 63 | 7 << 16, 0))));
+    assert_eq!((stored.kind, stored.count, stored.producer()), (Kind::PlainBatch, 2, Some((1 << 63 | 7 << 16, 0))));
     let plain = stored.unpack(&mut buffer, Decoders::default()).expect("it unpacks");
     let messages: Vec<_> =
         plain.messages().unwrap().map(|(offset, it)| (offset, it.sent_ms, it.key, it.value)).collect();
@@ -143,14 +144,14 @@ fn operation(base: u64, offset: u64, time_ms: i64, operation: &Operation) -> Vec
 fn the_operations_of_a_work_queue() {
     let reserve = Operation::Reserve(vec![(0, 3)]);
     assert_golden("reserve", &operation(0, 0, ACCEPTED_MS, &reserve));
-    let kept = Kept { deliveries: 1, due_ms: ACCEPTED_MS + 11_000, delay_ms: 0, dying: None };
+    let kept = PendingMessage { deliveries: 1, due_ms: ACCEPTED_MS + 11_000, delay_ms: 0, dying: None };
     let checkpoint = Operation::Checkpoint { next: 3, sequence: 0, pending: vec![(1, kept)] };
     assert_golden("checkpoint", &operation(2, 2, ACCEPTED_MS + 1000, &checkpoint));
     let salt = Salt::new(&LOG_ID, 2).0;
     assert!(text().contains(&format!("the salt `{salt:08x}`")), "{salt:08x}");
 
     // The checkpoint in the page is the result of the operations before it.
-    let mut state = Replayed::default();
+    let mut state = JournalState::default();
     let confirm = Operation::Confirm(vec![(0, 1), (2, 1)]);
     let abort = Operation::Abort { offset: 1, due_ms: kept.due_ms };
     for operation in [reserve, confirm, abort] {
@@ -158,7 +159,7 @@ fn the_operations_of_a_work_queue() {
     }
     let bytes = golden("checkpoint");
     let Decoded::Frame(frame) = frame::decode(&bytes, Salt(salt)) else { panic!("a frame") };
-    let mut read = Replayed::default();
+    let mut read = JournalState::default();
     read.apply(&frame.payload[PREFIX_BYTES..], ACCEPTED_MS + 1000).expect("an operation");
     assert_eq!(read, state);
 }

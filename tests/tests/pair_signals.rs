@@ -5,12 +5,11 @@ use crate::failover::{publish, values};
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, lasting_address, serve};
 use plimsoll_tests::kept::store_in;
 use rustix::process::{Pid, Signal, kill_process};
-use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 struct Site {
     scratch: tempfile::TempDir,

@@ -1,6 +1,6 @@
 //! SIGHUP: the broker reads its configuration again, and applies what may change without a restart.
 
-use plimsoll_core::settings::SETTINGS_V2;
+use plimsoll_core::engine::settings::SETTINGS;
 use plimsoll_tests::broker::{Broker, Connection, binary, serve};
 use std::fs;
 use std::path::Path;
@@ -35,8 +35,8 @@ fn what_may_change_changes_and_the_rest_is_named() {
     assert_eq!(reload(&broker, "CONFIG_"), ["CONFIG_RELOADED changed=max-topics,flush-interval-ms"]);
     assert_eq!(client.ask("CREATE @two"), "CREATED two");
     assert_eq!(client.ask("SETTINGS @one"), "SETTING flush-interval-ms 50 broker");
-    let end = format!("END {}", SETTINGS_V2.len());
-    assert!(std::iter::repeat_with(|| client.line()).take(SETTINGS_V2.len()).any(|line| line == end));
+    let end = format!("END {}", SETTINGS.len());
+    assert!(std::iter::repeat_with(|| client.line()).take(SETTINGS.len()).any(|line| line == end));
 
     fs::write(
         &file,

@@ -2,8 +2,7 @@
 //!
 //! `session/rights.rs` says which right each request needs, and `session/audit.rs` reports what is refused.
 
-use crate::engine::format::names;
-use crate::engine::format::percent;
+use crate::engine::format::{names, percent};
 use crate::engine::ordered::OrderedMap;
 use crate::engine::scram::{Seed, Verifier};
 use crate::engine::secret::Secret;
@@ -99,7 +98,6 @@ impl Rights {
     ///
     /// # Errors
     /// One sentence that says what is wrong with `topics`.
-    #[doc(hidden)]
     pub fn grant(&mut self, right: Right, topics: &str) -> Result<(), String> {
         if right == Right::Provision && topics != "*" {
             return Err("the right provision names no topics; write provision=*".into());
@@ -109,7 +107,6 @@ impl Rights {
     }
 
     /// Whether the user has this right for the topic with this [escaped](names::escape) name.
-    #[doc(hidden)]
     pub fn permit(&self, right: Right, topic: &str) -> bool {
         self.some(right, |topics| topics.has(topic))
     }
@@ -165,7 +162,7 @@ pub fn is_user_name(name: &str) -> bool {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Users {
     by_name: OrderedMap<String, Arc<User>>,
-    /// For those who can sign in with SCRAM. [`User`] is closed (decision 21).
+    /// For those who can sign in with SCRAM. One is valid only as long as the hash of its user stays.
     verifiers: OrderedMap<String, Arc<Verifier>>,
 }
 

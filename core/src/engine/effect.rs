@@ -29,8 +29,6 @@
 //!   does not change the id. The backend may close and reopen the descriptor behind an id, as long as this loses no
 //!   unforced write and no error of a write.
 
-pub(crate) use super::effect_id::EffectId;
-
 use crate::engine::secret::Secret;
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -70,11 +68,12 @@ impl Effects for Vec<(EffectId, Effect)> {
     }
 }
 
+/// Identifies an emitted effect. Never reused while the process runs.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct EffectId(pub u64);
+
 /// One action for the backend. Paths are relative to the data directory and use `/`. `""` is the data directory itself.
 /// `".."` is its parent, which is only ever forced. All positions and lengths are in bytes.
-///
-/// A released backend knows no new variant (decision 21), so the broker emits one only in a mode that such a backend
-/// can't start, such as a pair.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Effect {
     /// List a directory. Completes with [`Outcome::Listed`], sorted by name.

@@ -7,7 +7,7 @@ use core::fmt;
 
 /// The code of an `ERR` reply. Codes never change, because clients compare them.
 ///
-/// Clients decide by the code whether anything was stored, and whether to try again. So the set never grows.
+/// Clients decide by the code whether anything was stored, and whether to try again.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Code {
     /// The request can't be parsed.
@@ -62,12 +62,14 @@ pub enum Code {
     Denied,
     /// The level `REPLICATED` was asked for, and there are no copies.
     NoCopies,
+    /// An administrative change has taken effect, and a takeover can undo it.
+    NotReplicated,
 }
 
 impl Code {
     /// Every code with its word on the wire. Clients compare the words, so they never change. For the same reason three
     /// limits share the word `QUEUE_FULL`.
-    pub const ALL: [(Code, &'static str); 26] = [
+    pub const ALL: [(Code, &'static str); 27] = [
         (Code::BadRequest, "BAD_REQUEST"),
         (Code::LineTooLong, "LINE_TOO_LONG"),
         (Code::TooLarge, "TOO_LARGE"),
@@ -94,6 +96,7 @@ impl Code {
         (Code::OverMemory, "OVER_MEMORY"),
         (Code::Denied, "DENIED"),
         (Code::NoCopies, "NO_COPIES"),
+        (Code::NotReplicated, "NOT_REPLICATED"),
     ];
 
     /// The word on the wire.
@@ -110,7 +113,7 @@ impl fmt::Display for Code {
 
 /// The one way to refuse a request: what is wrong, and a sentence that says what to do about it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{} {sentence}", .kind.word())]
+#[error("{} {sentence}", .kind.code())]
 pub(crate) struct RequestError {
     pub(crate) kind: ErrorKind,
     /// The part of a transaction that was refused, counted from 1.
@@ -139,7 +142,7 @@ impl RequestError {
 
     /// Every other error means that nothing of the request was done.
     pub(crate) fn may_have_taken_effect(&self) -> bool {
-        self.is(Code::Halted) || self.kind == ErrorKind::NotReplicated
+        self.is(Code::Halted) || self.is(Code::NotReplicated)
     }
 
     pub(crate) fn for_kafka(&self) -> Option<KafkaError> {
@@ -184,18 +187,10 @@ pub(crate) enum ErrorKind {
     ResultDropped,
     /// [`Code::Starting`], but perhaps for ever. Clients must try the other machine of the pair.
     AskPartner,
-    /// A [change](crate::engine::api::change) has taken effect, and a takeover can undo it. It counts as
-    /// [`Code::NoCopies`], but has a word of its own: to clients that code means that nothing was changed.
-    NotReplicated,
     Kafka(KafkaError),
 }
 
 impl ErrorKind {
-    /// The word on the wire.
-    pub(crate) fn word(self) -> &'static str {
-        if self == ErrorKind::NotReplicated { "NOT_REPLICATED" } else { self.code().as_str() }
-    }
-
     pub(crate) fn code(self) -> Code {
         match self {
             ErrorKind::Plain(code) => code,
@@ -206,7 +201,7 @@ impl ErrorKind {
             ErrorKind::NoSchedule => Code::NoGroup,
             ErrorKind::ResultDropped => Code::OverMemory,
             ErrorKind::AskPartner => Code::Starting,
-            ErrorKind::NotReplicated | ErrorKind::NoCopiesConfigured => Code::NoCopies,
+            ErrorKind::NoCopiesConfigured => Code::NoCopies,
             ErrorKind::UnknownVerb
             | ErrorKind::OtherSettings
             | ErrorKind::DelayTooLong

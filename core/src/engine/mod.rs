@@ -17,7 +17,6 @@ mod coordinator;
 pub mod copies;
 pub mod damage;
 pub mod effect;
-pub(crate) mod effect_id;
 pub mod error;
 pub mod event;
 pub mod format;

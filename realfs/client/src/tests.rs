@@ -578,13 +578,14 @@ fn every_request_to_a_work_queue_and_its_reply() {
 #[cfg(feature = "raw-frames")]
 #[test]
 fn raw_frames_are_checked() {
-    use plimsoll_core::format::frame::{self, Kind, Salt};
+    use plimsoll_core::engine::format::frame;
+    use plimsoll_core::engine::format::frame::{Kind, Salt};
     let salt = Salt(77);
     let mut frames = Vec::new();
     for offset in 5..8 {
         frame::encode(&mut frames, salt, offset, 0, 0, 1, |out| out.extend_from_slice(b"value"));
     }
-    frame::encode(&mut frames, salt, 8, 0, Kind::Batch as u8, 1, |out| {
+    frame::encode(&mut frames, salt, 8, 0, Kind::PlainBatch as u8, 1, |out| {
         out.extend_from_slice(b"\0\0\0\x02\0\0\0\x02\0x\0\0\0\x02\0y");
     });
     let mut flipped = frames.clone();

@@ -7,12 +7,11 @@ mod logs;
 mod sink;
 
 use super::failure::{Failure, complain, exit_code};
-use super::first_use;
 use super::held_back::{HeldBack, Patience};
 use super::partitions::in_log;
 use super::place::TopicAddress;
 use super::positions::MessageName;
-use super::values;
+use super::{first_use, values};
 use begin::Begin;
 use format::Format;
 use logs::{Log, Logs, Remainder};

@@ -1,6 +1,5 @@
 //! `plimsoll find`: finds messages by their id or their key.
 
-use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
 use super::held_back::{HeldBack, Patience};
 use super::partitions::{self, needs_positions};
@@ -8,7 +7,7 @@ use super::place::TopicAddress;
 use super::positions::{Bound, MessageName, logs_between};
 use super::progress::{self, Unit};
 use super::scan::{Scan, Stop};
-use super::values;
+use super::{escape, values};
 use crate::exit;
 use plimsoll_client::{Delivered, Message};
 use plimsoll_core::engine::format::producers::{Id, id_of_text};

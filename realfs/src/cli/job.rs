@@ -1,16 +1,14 @@
 //! `plimsoll job`: tells what has become of a job, in each work queue of its topic.
 
-use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
 use super::held_back::HeldBack;
-use super::hints;
 use super::partitions::{self, Log};
 use super::place::TopicAddress;
 use super::positions::{Bound, MessageName};
 use super::progress::{self, Unit};
 use super::scan::Scan;
 use super::table::Table;
-use super::time;
+use super::{escape, hints, time};
 use crate::exit;
 use crate::job_steps::object;
 use plimsoll_client::{Client, Code, FoundJobs, JobSearch, JobState, JobStep, Position};

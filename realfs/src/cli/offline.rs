@@ -4,8 +4,7 @@
 //! [`Tool`](plimsoll_core::engine::recovery::Tool)s, one after the other.
 
 use crate::calls::{self, PartialRead, failure};
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::effect::{CopyId, Effect, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{CopyId, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use plimsoll_core::engine::event::{Event, Now};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::recovery::Tool;

@@ -8,8 +8,7 @@ mod report;
 
 use super::connection::{Connection, topic_name};
 use super::failure::{Failure, complain, exit_code, messages};
-use super::signals;
-use super::{topic_names, values};
+use super::{signals, topic_names, values};
 use crate::exit;
 use crate::text::LineReader;
 use clap::ValueEnum;

@@ -2,9 +2,8 @@
 
 use super::connection::{Connection, topic_name};
 use super::failure::{Failure, say};
-use super::partitions;
 use super::positions::MessageName;
-use super::topic_names;
+use super::{partitions, topic_names};
 use plimsoll_client::{Client, Error, QueueStatus};
 use std::collections::BTreeMap;
 

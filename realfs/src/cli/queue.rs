@@ -15,15 +15,13 @@ mod terms;
 mod web_app;
 mod work;
 
-use super::escape;
 use super::failure::{Failure, Unreplicated, complain, exit_code, output, say};
-use super::hints;
 use super::job_error::brief;
 use super::partitions::{self, Log, needs_positions};
 use super::place::TopicAddress;
 use super::positions::MessageName;
-use super::stdout;
 use super::table::{Column, When};
+use super::{escape, hints, stdout};
 use crate::exit;
 use clap::Subcommand;
 use ids::{Ids, WithId};

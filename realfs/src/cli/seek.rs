@@ -1,9 +1,8 @@
 //! `plimsoll seek`: changes the offset at which a group continues.
 
-use super::escape;
 use super::failure::{Failure, Unreplicated, exit_code, say};
 use super::place::TopicAddress;
-use super::time;
+use super::{escape, time};
 use plimsoll_client::{Client, Code, Error, KAFKA_GROUP_PREFIX, Partition, Position, SeekTo, TopicStatus};
 
 /// Move a group to another place

@@ -39,7 +39,7 @@ pub(crate) fn run(args: Args) -> i32 {
             environment::unknown().iter().for_each(|unknown| first.log.warn(unknown.sentence()));
             let (data, has_copies) = (first.data.clone(), !first.copies.is_empty());
             let hint = if first.config.serve_healthy { "" } else { "; with --serve-healthy the other topics are served" };
-            let served = server::serve_process(resolved.options, Box::new(move || settings::reload(&args.given, &first)));
+            let served = server::serve(resolved.options, Box::new(move || settings::reload(&args.given, &first)));
             server::end_output();
             if let Ok(exit::CORRUPT) = served && has_copies {
                 complain("serve", format_args!("the copies could not heal this; keep all of them, and run plimsoll repair on the directory that the line DIRECTORY names{hint}"));

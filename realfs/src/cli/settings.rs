@@ -8,19 +8,17 @@
 use super::topic_settings::{self, Flag};
 use super::values;
 use crate::server::{
-    AdvertisedListener, HttpAddress, LogFormat, ProcessOptions, ReloadedSettings, ServeOptions, is_address,
-    parse_advertised,
+    AdvertisedListener, HttpAddress, LogFormat, ProcessOptions, ReloadedSettings, is_address, parse_advertised,
 };
 use crate::text;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use plimsoll_core::engine::config::{AtReload, ROWS, Row};
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::settings::Unit;
-use std::env;
-use std::fmt;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
+use std::{env, fmt};
 use toml::de::{DeTable, DeValue};
 
 /// One thing that `serve` can be told.
@@ -56,7 +54,7 @@ pub(crate) const DATA: &str = "plimsoll-data";
 const DEFAULTS_IN_PAIR: [(&str, &str); 2] = [("takeover-after", "4s"), ("check-before-ready", "64MiB")];
 
 fn defaults() -> ProcessOptions {
-    ProcessOptions::from(ServeOptions {
+    ProcessOptions {
         data: DATA.into(),
         copies: Vec::new(),
         store: None,
@@ -74,7 +72,16 @@ fn defaults() -> ProcessOptions {
         log: LogFormat::Text,
         disk_threads: 16,
         config: Default::default(),
-    })
+        http_allowed: Default::default(),
+        advertise: None,
+        advertised_listeners: Vec::new(),
+        require_data: false,
+        pair: None,
+        pair_listen: None,
+        pair_founder: None,
+        allows_tls_12: false,
+        trusts_common_name: false,
+    }
 }
 
 /// What the broker does not know: paths, addresses, threads.

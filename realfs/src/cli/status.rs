@@ -1,14 +1,12 @@
 //! `plimsoll status`: shows offsets and counts of topics.
 
 use super::connection::{Connection, topic_name};
-use super::escape;
 use super::failure::{Failure, exit_code, messages, say};
-use super::pair;
 use super::partitions::{Owners, ServedLogs, merge_rows};
 use super::shown::Shown;
 use super::table::{Column, Table, When};
-use super::topic_names;
 use super::transactions::{self, Blocker, duration_cell};
+use super::{escape, pair, topic_names};
 use crate::ages::value;
 use plimsoll_client::{Client, Error, Measured, TopicStatus};
 use plimsoll_core::engine::copies::PairPromise;

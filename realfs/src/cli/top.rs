@@ -6,9 +6,8 @@ mod snapshot;
 mod view;
 
 use super::connection::Connection;
-use super::escape;
 use super::failure::{Failure, exit_code, output};
-use super::values;
+use super::{escape, values};
 use crate::ages::Ages;
 use plimsoll_client::{Client, Options};
 use ratatui::buffer::Buffer;

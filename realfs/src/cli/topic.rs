@@ -1,14 +1,12 @@
 //! `plimsoll topic`: creates, changes, shows, empties and deletes topics.
 
 use super::connection::{Connection, topic_name};
-use super::escape;
 use super::failure::{Failure, complain, exit_code, output, say};
 use super::place::each_partition;
 use super::purge::{PurgeArgs, purge};
 use super::table::Table;
-use super::topic_names;
 use super::topic_settings::{Flag, flags};
-use super::topics;
+use super::{escape, topic_names, topics};
 use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
 use plimsoll_core::engine::format::layout;

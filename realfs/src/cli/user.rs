@@ -1,10 +1,9 @@
 //! `plimsoll user`: writes the file of users.
 
 use super::connection::{self, Connection, Security, topic_name};
-use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
-use super::provisioned;
 use super::table::Table;
+use super::{escape, provisioned};
 use crate::escape::readable_names;
 use crate::owner::{Owner, keep_access};
 use crate::server::USERS_BYTES_MAX;

@@ -4,9 +4,8 @@
 
 use super::access::Access;
 use super::caller::Caller;
-use super::console;
 use super::family::Family;
-use super::process;
+use super::{console, process};
 use crate::ages::{self, Ages, value};
 use plimsoll_client::{Client, Code, Error, Measured};
 use plimsoll_core::engine::broker::metrics::SCOPES;

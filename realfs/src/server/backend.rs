@@ -1,15 +1,13 @@
 //! Where the broker's effects go: to the disk, to connections, to standard output.
 
 use super::copies::Copies;
-use super::memory;
 use super::net::Connection;
 use super::passwords::Passwords;
 use super::report::LogFormat;
 use super::waiting::Waiting;
-use super::{Disk, FastMap};
+use super::{Disk, FastMap, memory};
 use crate::exit;
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, Effects, FieldValue, HaltKind, ReplyPart, Report};
+use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId, Effects, FieldValue, HaltKind, ReplyPart, Report};
 use std::collections::VecDeque;
 
 /// How long the process may take to send its last replies: after a clean stop, and after a halt.

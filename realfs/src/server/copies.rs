@@ -3,23 +3,18 @@
 //! The core chooses from which of them the broker serves. Each of the others has a thread of its own, which carries out all effects on it. So a disk
 //! that hangs stops nothing but its copy: neither the start nor the event loop. So does a copy in an object store.
 
-use super::Disk;
 use super::clock::{monotonic_ns, now};
 use super::copy_watch::{self, PathContent};
 use super::directory::{Directory, DirectoryError, named_twice};
 use super::disk::FailedForce;
-use super::mounts;
 use super::options::ProcessOptions;
+use super::report::{LogFormat, shell_word};
 use super::store::{FirstRead, Store, is_address};
-use super::{
-    descriptors,
-    report::{LogFormat, shell_word},
-};
+use super::{Disk, descriptors, mounts};
 use mio::Waker;
-use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
-use plimsoll_core::engine::effect::{Completion, CopyId, Effect, IoError, IoErrorKind, Report};
+use plimsoll_core::engine::effect::{Completion, CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
 use plimsoll_core::engine::event::Event;
 use plimsoll_core::engine::recovery::Tool;
 use std::collections::{BTreeMap, VecDeque};
@@ -543,7 +538,7 @@ impl Copies {
         Some((copy, Ok(location)))
     }
 
-    /// Takes an effect, which begins at the next [`Copies::begin`]. [`Copies::next_completion`] returns its completion.
+    /// Takes an effect, which begins at the next [`Copies::begin`]. [`Copies::take_completion`] returns its completion.
     pub(super) fn submit(&mut self, copy: CopyId, id: EffectId, effect: Effect) {
         if self.store.as_ref().is_some_and(|(store, _)| *store == copy) {
             self.to_store.push((id, effect));
@@ -563,7 +558,7 @@ impl Copies {
     }
 
     /// The next effect that has completed.
-    pub(super) fn next_completion(&mut self) -> Option<Completion> {
+    pub(super) fn take_completion(&mut self) -> Option<Completion> {
         self.completed.extend(self.done.try_iter());
         self.completed.pop_front()
     }

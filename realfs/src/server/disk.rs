@@ -26,12 +26,10 @@
 //! If no file can lose its descriptor, work waits until other work frees one. It fails only if no other work is running.
 
 mod large_reads;
-mod released;
 mod together;
 mod unused;
 
 pub(crate) use large_reads::LargeRead;
-pub use released::Completion;
 pub(crate) use unused::FailedForce;
 
 use super::FastMap;
@@ -40,8 +38,7 @@ use super::time_slice::TimeSlice;
 use crate::calls::{self, PartialRead, failure};
 use bytes::Bytes;
 use large_reads::{LARGE_READ_BYTES, LargeReads};
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::effect::{self, Effect, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
+use plimsoll_core::engine::effect::{self, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
 use plimsoll_core::engine::format::layout;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;
@@ -254,7 +251,7 @@ impl Disk {
     }
 
     /// Begins to carry out an effect. [`Disk::take_completion`] returns its completion, even if it is done at once.
-    pub(crate) fn enqueue(&mut self, id: EffectId, effect: Effect) {
+    pub fn enqueue(&mut self, id: EffectId, effect: Effect) {
         match effect {
             Effect::List { dir } => self.queue_name(id, dir, NameWork::List),
             Effect::ForceDir { dir } => self.queue_name(id, dir, NameWork::Force),
@@ -305,11 +302,11 @@ impl Disk {
     }
 
     /// The next effect that has completed.
-    pub(crate) fn take_completion(&mut self) -> Option<effect::Completion> {
+    pub fn take_completion(&mut self) -> Option<effect::Completion> {
         self.completed.pop_front()
     }
 
-    /// Whether [`Disk::next_completion`] would return one.
+    /// Whether [`Disk::take_completion`] would return one.
     pub fn has_completions(&self) -> bool {
         !self.completed.is_empty()
     }
@@ -404,7 +401,7 @@ impl Disk {
     ///
     /// # Errors
     /// The file had lost its descriptor and can't be opened again.
-    pub(crate) fn shared_descriptor(&mut self, file: FileId) -> Result<Arc<OwnedFd>, IoError> {
+    pub fn shared_descriptor(&mut self, file: FileId) -> Result<Arc<OwnedFd>, IoError> {
         let result = self.descriptor(file, false);
         self.settle(file);
         result?.ok_or_else(|| not_open("send from", file))

@@ -12,8 +12,6 @@
 mod bulk_work;
 mod transfers;
 
-use super::Disk;
-use super::advertise;
 use super::advertiser::Advertiser;
 use super::backend::{Backend, ExitReason};
 use super::clock::{monotonic_ns, now};
@@ -26,7 +24,6 @@ use super::handshake::{CertificateNames, ToldRefusals};
 use super::link::{Link, LinkNews};
 use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
-use super::memory;
 use super::net::{self, Connection};
 use super::options::{ProcessOptions, ReloadedSettings, SettingsLoader};
 use super::partner_probe::PartnerProbe;
@@ -38,6 +35,7 @@ use super::secure::{self, ServerTls};
 use super::signals::Signals;
 use super::socket::{SharedSocket, Socket};
 use super::workers::Workers;
+use super::{Disk, advertise, memory};
 use crate::http::{StandbyState, StandbyStatus};
 use mio::net::UnixStream;
 use mio::unix::SourceFd;
@@ -336,7 +334,7 @@ impl<'a> Driver<'a> {
                 break;
             }
         }
-        while let Some((id, result)) = self.backend.copies.next_completion() {
+        while let Some((id, result)) = self.backend.copies.take_completion() {
             self.tell(Event::Completed { id, result });
             if self.told_ns >= *end_ns.get_or_insert(self.told_ns + STEP_NS) {
                 break;

@@ -65,17 +65,14 @@ pub(crate) use directory::{Directory, is_free};
 pub(crate) use listener::lengthen_backlog;
 pub(crate) use local::{Connector, connect_as_operator};
 pub(crate) use memory::budget;
-pub use options::{HttpAddress, Reload, Reloaded, ServeOptions};
-pub(crate) use options::{ProcessOptions, ReloadedSettings};
-pub use output::end_output;
+pub(crate) use options::{HttpAddress, ProcessOptions, ReloadedSettings};
+pub(crate) use output::end_output;
 pub(crate) use preflight::check;
-pub use process::Refusal;
-pub use report::LogFormat;
-pub(crate) use report::one_line;
+pub(crate) use process::Refusal;
+pub(crate) use report::{LogFormat, one_line};
 pub(crate) use secure::{ServerTls, USERS_BYTES_MAX, client_tls};
 pub(crate) use signals::take_signals_early;
-pub use start::serve;
-pub(crate) use start::serve_process;
+pub(crate) use start::serve;
 pub(crate) use store::is_address;
 
 /// A map without an order. Paths contain names that clients choose, so the hasher has a random seed.

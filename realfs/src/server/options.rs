@@ -10,63 +10,42 @@ use std::path::PathBuf;
 
 /// The settings that [`serve`](super::serve) runs with.
 #[derive(Clone, Debug)]
-pub struct ServeOptions {
-    /// The data directory. It is created if it is missing.
-    pub data: PathBuf,
-    /// Directories on other disks that get the same data.
-    pub copies: Vec<PathBuf>,
-    /// The address of an object store that gets the same data.
-    pub store: Option<String>,
-    /// The object store from which to take over, if there are no messages in the directories.
-    pub from: Option<String>,
-    /// If there are no messages in the directories, wait before taking over.
-    pub standby: bool,
-    /// How long a standby waits when the other broker is silent. 0: until somebody asks for it.
-    pub takeover_after_ms: u64,
-    /// How many directories must have a message before it is answered `REPLICATED`.
-    pub copies_needed: Needed,
-    /// The addresses to listen on, each `host:port` or `unix:/path`. At least one.
-    pub listen: Vec<String>,
-    /// Listen also where strangers can read and change everything.
-    pub insecure: bool,
-    /// The file of users.
-    pub users: Option<PathBuf>,
-    /// The broker's certificate for TLS, and its key.
-    pub tls_certificate: Option<PathBuf>,
-    /// See `tls_certificate`.
-    pub tls_key: Option<PathBuf>,
-    /// The certificates that sign those of clients.
-    pub tls_client_authorities: Option<PathBuf>,
-    /// Where the web page is.
-    pub http: HttpAddress,
-    /// The broker's limits and policies.
-    pub config: plimsoll_core::config::Config,
-    /// The format of the lines on standard output.
-    pub log: LogFormat,
-    /// How many threads do the work that waits for the disk. So many topics can be forced at the same time.
-    pub disk_threads: usize,
-}
-
-/// All settings of the process: those of [`ServeOptions`], which is closed (decision 21), and then the added ones.
-#[derive(Clone, Debug)]
 pub(crate) struct ProcessOptions {
+    /// The data directory. It is created if it is missing.
     pub(crate) data: PathBuf,
+    /// Directories on other disks that get the same data.
     pub(crate) copies: Vec<PathBuf>,
+    /// The address of an object store that gets the same data.
     pub(crate) store: Option<String>,
+    /// The object store from which to take over, if there are no messages in the directories.
     pub(crate) from: Option<String>,
+    /// If there are no messages in the directories, wait before taking over.
     pub(crate) standby: bool,
+    /// How long a standby waits when the other broker is silent. 0: until somebody asks for it.
     pub(crate) takeover_after_ms: u64,
+    /// How many directories must have a message before it is answered `REPLICATED`.
     pub(crate) copies_needed: Needed,
+    /// The addresses to listen on, each `host:port` or `unix:/path`. At least one.
     pub(crate) listen: Vec<String>,
+    /// Listen also where strangers can read and change everything.
     pub(crate) insecure: bool,
+    /// The file of users.
     pub(crate) users: Option<PathBuf>,
+    /// The broker's certificate for TLS, and its key.
     pub(crate) tls_certificate: Option<PathBuf>,
+    /// See `tls_certificate`.
     pub(crate) tls_key: Option<PathBuf>,
+    /// The certificates that sign those of clients.
     pub(crate) tls_client_authorities: Option<PathBuf>,
+    /// Where the web page is.
     pub(crate) http: HttpAddress,
+    /// The broker's limits and policies.
     pub(crate) config: Config,
+    /// The format of the lines on standard output.
     pub(crate) log: LogFormat,
+    /// How many threads do the work that waits for the disk. So many topics can be forced at the same time.
     pub(crate) disk_threads: usize,
+    /// The names and origins that may reach the web page.
     pub(crate) http_allowed: Allowed,
     /// The `host:port` that Kafka's clients are told. `None`: the one that each has connected to.
     pub(crate) advertise: Option<String>,
@@ -83,39 +62,6 @@ pub(crate) struct ProcessOptions {
     pub(crate) allows_tls_12: bool,
     /// The CN of a client's certificate can name its user.
     pub(crate) trusts_common_name: bool,
-}
-
-impl From<ServeOptions> for ProcessOptions {
-    fn from(options: ServeOptions) -> ProcessOptions {
-        ProcessOptions {
-            data: options.data,
-            copies: options.copies,
-            store: options.store,
-            from: options.from,
-            standby: options.standby,
-            takeover_after_ms: options.takeover_after_ms,
-            copies_needed: options.copies_needed,
-            listen: options.listen,
-            insecure: options.insecure,
-            users: options.users,
-            tls_certificate: options.tls_certificate,
-            tls_key: options.tls_key,
-            tls_client_authorities: options.tls_client_authorities,
-            http: options.http,
-            config: options.config.into(),
-            log: options.log,
-            disk_threads: options.disk_threads,
-            http_allowed: Allowed::default(),
-            advertise: None,
-            advertised_listeners: Vec::new(),
-            require_data: false,
-            pair: None,
-            pair_listen: None,
-            pair_founder: None,
-            allows_tls_12: false,
-            trusts_common_name: false,
-        }
-    }
 }
 
 /// The files for TLS (PEM).
@@ -167,7 +113,7 @@ impl ProcessOptions {
 
 /// Where the web page and `/metrics` are.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub enum HttpAddress {
+pub(crate) enum HttpAddress {
     /// Nowhere.
     Off,
     /// At the default address, unless another process has it already.
@@ -179,7 +125,7 @@ pub enum HttpAddress {
 
 impl HttpAddress {
     /// The address, `host:port`.
-    pub fn text(&self) -> Option<&str> {
+    pub(crate) fn text(&self) -> Option<&str> {
         match self {
             HttpAddress::Off => None,
             HttpAddress::Default => Some("127.0.0.1:7718"),
@@ -189,18 +135,6 @@ impl HttpAddress {
 }
 
 /// The settings that were read again while the broker runs.
-#[derive(Clone, Debug)]
-pub struct Reloaded {
-    /// For the broker, which applies what can change without a restart.
-    pub config: plimsoll_core::config::Config,
-    /// Names of other settings that have changed. They need a restart.
-    pub kept: Vec<&'static str>,
-}
-
-/// Reads the settings again. An error is one sentence.
-pub type Reload = Box<dyn FnMut() -> Result<Reloaded, String>>;
-
-/// Every setting that was read again. [`Reloaded`] has the released ones.
 pub(crate) struct ReloadedSettings {
     pub(crate) config: Config,
     pub(crate) advertised_listeners: Vec<AdvertisedListener>,

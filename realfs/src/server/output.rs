@@ -53,7 +53,7 @@ pub(super) fn limit() {
 }
 
 /// Waits until everything is printed, or for a second if nobody reads it. Call it before the process ends.
-pub fn end_output() {
+pub(crate) fn end_output() {
     STANDARD.end(LAST_LINES);
 }
 

@@ -2,7 +2,7 @@
 
 use argon2::{Argon2, PasswordHash, PasswordVerifier};
 use mio::Waker;
-use plimsoll_core::effect::EffectId;
+use plimsoll_core::engine::effect::EffectId;
 use plimsoll_core::engine::secret::Secret;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};

@@ -1,17 +1,15 @@
 //! What a broker's process has before any event loop runs, and the steps that each kind of start takes.
 
 use super::copies::Directories;
-use super::descriptors;
 use super::directory::Directory;
 use super::driver::{Driver, Pairing, Shared};
 use super::entrance::Entrance;
 use super::listener::Listener;
-use super::memory;
 use super::options::{HttpAddress, ProcessOptions, SettingsLoader};
-use super::preflight;
 use super::renewal::{CurrentTls, RenewalWatch};
 use super::secure::{self, SecurityFiles};
 use super::signals::Signals;
+use super::{descriptors, memory, preflight};
 use crate::http::{self, StandbyServer, StandbyStatus};
 use crate::{calls, exit};
 use plimsoll_core::engine::broker::Broker;
@@ -23,11 +21,11 @@ use std::path::{Path, PathBuf};
 
 /// Why no broker runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Refusal {
+pub(crate) struct Refusal {
     /// The exit code of the process.
-    pub exit_code: i32,
+    pub(crate) exit_code: i32,
     /// One sentence for the person who started it.
-    pub sentence: String,
+    pub(crate) sentence: String,
 }
 
 pub(super) fn usage(sentence: String) -> Refusal {

@@ -3,12 +3,11 @@
 use super::options::{ProcessOptions, TlsFiles};
 use super::secure::{self, ServerTls};
 use plimsoll_core::engine::effect::{FieldValue, Report};
-use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::thread;
 use std::time::Duration;
+use std::{io, thread};
 use tokio::sync::watch;
 
 /// How often the files are looked at. They are read when they have not changed for so long, because a certificate and

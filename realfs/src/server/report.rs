@@ -11,7 +11,7 @@ use std::time::SystemTime;
 
 /// The format of the lines.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum LogFormat {
+pub(crate) enum LogFormat {
     /// `NAME key=value …`
     #[default]
     Text,

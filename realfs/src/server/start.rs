@@ -2,7 +2,7 @@
 
 use super::copies::{self, OpenDirectories, OpenError};
 use super::entrance::Entrance;
-use super::options::{ProcessOptions, Reload, Reloaded, ReloadedSettings, ServeOptions, SettingsLoader};
+use super::options::{ProcessOptions, SettingsLoader};
 use super::process::{Process, Refusal, usage};
 use super::standby::{self, WaitResult};
 use super::{pair, preflight};
@@ -19,16 +19,7 @@ use std::time::Duration;
 ///
 /// # Errors
 /// The broker could not start, or its event loop failed.
-pub fn serve(options: ServeOptions, mut reload: Reload) -> Result<i32, Refusal> {
-    let reload = move || {
-        let Reloaded { config, kept } = reload()?;
-        Ok(ReloadedSettings { config: config.into(), advertised_listeners: Vec::new(), kept })
-    };
-    serve_process(options.into(), Box::new(reload))
-}
-
-/// As [`serve`], with all settings.
-pub(crate) fn serve_process(options: ProcessOptions, reload: SettingsLoader) -> Result<i32, Refusal> {
+pub(crate) fn serve(options: ProcessOptions, reload: SettingsLoader) -> Result<i32, Refusal> {
     let mut process = Process::new(options, reload)?;
     if process.options.pair.is_some() {
         return pair::run(process);

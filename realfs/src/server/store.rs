@@ -3,7 +3,7 @@
 #[cfg(not(feature = "store"))]
 pub(crate) use not_built_in::{Checked, FirstRead, Monitor, Store, check, measure_puts, remove_all};
 #[cfg(feature = "store")]
-pub(crate) use plimsoll_store::{Checked, EngineStore as Store, FirstRead, Monitor, check, measure_puts, remove_all};
+pub(crate) use plimsoll_store::{Checked, FirstRead, Monitor, Store, check, measure_puts, remove_all};
 
 /// Whether a text is the address of a store, and not the path of a directory.
 pub(crate) fn is_address(text: &str) -> bool {
@@ -13,8 +13,7 @@ pub(crate) fn is_address(text: &str) -> bool {
 /// The same as in the crate `plimsoll-store`. Everything fails with a sentence that says how to get it.
 #[cfg(not(feature = "store"))]
 mod not_built_in {
-    use plimsoll_core::effect::EffectId;
-    use plimsoll_core::engine::effect::{Completion, Effect};
+    use plimsoll_core::engine::effect::{Completion, Effect, EffectId};
     use std::time::Duration;
 
     #[derive(Clone, Default)]

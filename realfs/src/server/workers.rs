@@ -11,9 +11,8 @@ use bytes::Bytes;
 use plimsoll_core::engine::broker::{Computation, Computed};
 use plimsoll_core::engine::effect::ConnectionId;
 use std::collections::VecDeque;
-use std::io;
 use std::panic::{self, AssertUnwindSafe};
-use std::thread;
+use std::{io, thread};
 
 /// The loop can't keep more threads busy.
 const THREADS_MAX: usize = 4;

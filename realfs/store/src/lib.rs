@@ -24,7 +24,6 @@ mod place;
 mod private;
 mod probe;
 mod reading;
-mod released;
 mod repeating;
 #[cfg(test)]
 mod simulation;
@@ -34,12 +33,10 @@ mod versions;
 pub use database::FirstRead;
 pub use monitor::Monitor;
 pub use probe::Checked;
-pub use released::{Completion, Store};
 
 use claim::Claim;
 use files::Files;
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::effect::{self, Effect, IoError, Outcome};
+use plimsoll_core::engine::effect::{self, Effect, EffectId, IoError, Outcome};
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -58,30 +55,36 @@ const SCRUB_WAIT: Duration = Duration::from_secs(2);
 /// How long the probe of a store may take.
 const CHECK_TIME: Duration = Duration::from_secs(30);
 
-/// A [`Store`] with the engine's effects and results. Like the engine, it is internal.
-#[doc(hidden)]
-pub struct EngineStore {
+/// A store that is in use. It ends when this is dropped.
+pub struct Store {
     work: UnboundedSender<Vec<(EffectId, Effect)>>,
     /// For [`Effect::LastWrite`] and [`Effect::ProbeWrite`]. They wait neither behind a slow read nor for each other.
     polls: UnboundedSender<EffectId>,
     probes: UnboundedSender<EffectId>,
 }
 
-impl EngineStore {
-    /// See [`Store::open`].
+impl Store {
+    /// Begins to use a store, in threads of its own. `done` gets the completions, some at a time.
+    ///
+    /// # Errors
+    /// The address is wrong, or there are no threads. Whether the store answers shows the first effect.
     pub fn open(
         address: &str,
         done: impl Fn(Vec<effect::Completion>) + Send + Sync + 'static,
-    ) -> Result<EngineStore, String> {
-        EngineStore::open_since(address, None, done)
+    ) -> Result<Store, String> {
+        Store::open_since(address, None, done)
     }
 
-    /// See [`Store::open_since`].
+    /// As [`Store::open`], for a standby. Its first claim fails if another process has claimed the store since any
+    /// `Store` with this `first_read` first read it.
+    ///
+    /// # Errors
+    /// As [`Store::open`].
     pub fn open_since(
         address: &str,
         first_read: Option<FirstRead>,
         done: impl Fn(Vec<effect::Completion>) + Send + Sync + 'static,
-    ) -> Result<EngineStore, String> {
+    ) -> Result<Store, String> {
         let place = place::parse(address)?;
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
@@ -104,7 +107,7 @@ impl EngineStore {
             .name("store".into())
             .spawn(serve)
             .map_err(|error| format!("cannot start a thread for {address}: {error}"))?;
-        Ok(EngineStore { work, polls, probes })
+        Ok(Store { work, polls, probes })
     }
 
     /// Begins to carry out effects.

@@ -21,7 +21,6 @@ const BODY: &str = "probe\n";
 
 /// What [`check`](crate::check) has found.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Checked {
     /// Where the credentials come from. `None`: it is a directory.
     pub credentials: Option<&'static str>,

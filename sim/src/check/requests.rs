@@ -3,11 +3,10 @@
 pub(crate) use super::durability::Disks;
 
 use super::durability::{self, DurabilityClaim};
-use super::job_states;
 use super::queues::Job;
 use super::{
-    epochs, limits, membership, offsets, ownership, queues, reading, refusals, removal, shares, topic_groups, topics,
-    transactions,
+    epochs, job_states, limits, membership, offsets, ownership, queues, reading, refusals, removal, shares,
+    topic_groups, topics, transactions,
 };
 use crate::feature::Feature;
 use crate::history::call::{

@@ -5,7 +5,6 @@ use crate::driver;
 use crate::harness::{Harness, NaiveDisk};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::config::Config as ReleasedConfig;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::damage::repair::{Decisions, Options, Repairer};
 use plimsoll_core::engine::effect::Effect;
@@ -52,7 +51,7 @@ impl ToolSetup<'_> {
         for (path, bytes) in disk.tree() {
             bytes.inspect(|bytes| files.put(&path, bytes));
         }
-        let mut broker = Harness::with_disk(ReleasedConfig { ballast_bytes: 0, ..ReleasedConfig::default() }, files);
+        let mut broker = Harness::with_disk(Config { ballast_bytes: 0, ..Config::default() }, files);
         broker.start();
         let client = broker.connect();
         let described = broker.ask(client, b"*3\r\n$5\r\nXINFO\r\n$6\r\nSTREAM\r\n$7\r\ndefault\r\n");

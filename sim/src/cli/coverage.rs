@@ -6,8 +6,8 @@ use super::obligations;
 use super::run::cores;
 use plimsoll_sim::batch::{self, Batch};
 use plimsoll_sim::disk::EffectKind::{self, *};
-use plimsoll_sim::world::EffectFate::{self, Failed, NoSpace, TooManyFiles};
-use plimsoll_sim::world::{Coverage, Phase};
+use plimsoll_sim::explore::coverage::EffectFate::{self, Failed, NoSpace, TooManyFiles};
+use plimsoll_sim::explore::coverage::{Coverage, Phase};
 use std::time::Instant;
 
 pub(crate) const ABOUT: &str = "Count which features, effects and faults met, and fail if a combination is missing";

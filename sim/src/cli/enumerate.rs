@@ -2,8 +2,8 @@
 
 use super::Exit;
 use indicatif::{ProgressBar, ProgressStyle};
-use plimsoll_core::config::Config;
-use plimsoll_sim::enumerate::{Finding, PANIC, Progress, Settings, Tally, Workload, enumerate, replay, workloads_v2};
+use plimsoll_core::engine::config::Config;
+use plimsoll_sim::enumerate::{Finding, PANIC, Progress, Settings, Tally, Workload, enumerate, replay, WORKLOADS};
 use std::time::Instant;
 
 pub(crate) const ABOUT: &str =
@@ -56,8 +56,8 @@ pub(crate) struct Args {
 }
 
 fn workload_named(name: &str) -> Result<&'static Workload, String> {
-    let names: Vec<&str> = workloads_v2().map(|workload| workload.name).collect();
-    workloads_v2()
+    let names: Vec<&str> = WORKLOADS.iter().map(|workload| workload.name).collect();
+    WORKLOADS.iter()
         .find(|workload| workload.name == name)
         .ok_or_else(|| format!("unknown workload; choose one of {}", names.join(", ")))
 }
@@ -65,7 +65,7 @@ fn workload_named(name: &str) -> Result<&'static Workload, String> {
 #[expect(clippy::disallowed_methods, reason = "only for the printed duration")]
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
     if args.list {
-        for Workload { name, depth, about, .. } in workloads_v2() {
+        for Workload { name, depth, about, .. } in WORKLOADS.iter() {
             println!("{name:<16} depth={depth}  {about}");
         }
         return Ok(Exit::Clean);
@@ -99,7 +99,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
         first_only: args.first,
     };
     let chosen: Vec<&'static Workload> =
-        if args.workload.is_empty() { workloads_v2().collect() } else { args.workload.clone() };
+        if args.workload.is_empty() { WORKLOADS.iter().collect() } else { args.workload.clone() };
     #[cfg(feature = "planted")]
     if args.controls {
         return controls(&chosen, &settings);

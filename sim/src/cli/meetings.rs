@@ -6,7 +6,7 @@ use plimsoll_sim::excuse::Obligations;
 use plimsoll_sim::explore::{self, Preset};
 use plimsoll_sim::feature::{Feature, Hazard, Meetings};
 use plimsoll_sim::tape::Decider;
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 
 /// Pairs that can't meet, each with the reason. Today all can.
 pub(super) const IMPOSSIBLE_PAIRS: &[(&str, &str)] = &[];

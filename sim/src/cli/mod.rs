@@ -5,7 +5,7 @@ mod obligations;
 mod preset;
 
 use clap::{Parser, Subcommand};
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 use std::panic::{self, PanicHookInfo};
 use std::process::ExitCode;
 

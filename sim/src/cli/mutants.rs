@@ -6,7 +6,7 @@ use plimsoll_sim::batch::{self, Batch};
 use plimsoll_sim::copies::mutant::{CopyMutant, Worlds};
 use plimsoll_sim::explore::Preset;
 use plimsoll_sim::mutant::Mutant;
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 use serde_json::{Value, json};
 use std::time::Instant;
 

@@ -58,7 +58,7 @@ mod hunt {
     use plimsoll_sim::mutant::Mutant;
     use plimsoll_sim::shrink::shrink_until;
     use plimsoll_sim::tape::{Lean, Leaning, Tape};
-    use plimsoll_sim::world::Verdict;
+    use plimsoll_sim::verdict::Verdict;
     use serde_json::{Value, json};
     use std::fs;
     use std::sync::atomic::{AtomicBool, Ordering};

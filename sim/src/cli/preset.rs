@@ -6,7 +6,7 @@ use plimsoll_sim::batch::{self, Batch};
 use plimsoll_sim::explore::{self, Preset};
 use plimsoll_sim::tape::Decider;
 use plimsoll_sim::trace::Trace;
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 use std::path::PathBuf;
 
 /// Fields of the last line, each with the entry of the census that it adds up.

@@ -6,7 +6,7 @@ use plimsoll_sim::batch::{self, Batch, SeedResult};
 use plimsoll_sim::explore::Preset;
 use plimsoll_sim::mutant::Mutant;
 use plimsoll_sim::tape::Tape;
-use plimsoll_sim::world::Stats;
+use plimsoll_sim::verdict::Stats;
 use std::io::IsTerminal;
 use std::num::ParseIntError;
 use std::path::{Path, PathBuf};
@@ -323,7 +323,7 @@ fn exit_of(result: &SeedResult) -> Exit {
 
 #[cfg(test)]
 mod tests {
-    use plimsoll_sim::world::Verdict;
+    use plimsoll_sim::verdict::Verdict;
 
     #[test]
     fn every_kind_of_failure_has_its_exit_code() {

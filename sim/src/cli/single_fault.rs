@@ -3,7 +3,7 @@
 use super::{Exit, exit_of};
 use plimsoll_core::engine::config::Config;
 use plimsoll_sim::single_fault::{self, Case};
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};

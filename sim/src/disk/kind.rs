@@ -66,7 +66,7 @@ impl EffectKind {
     }
 
     /// The kind of an effect. `None`: the disk doesn't execute it.
-    pub(crate) fn for_effect(effect: &Effect) -> Option<EffectKind> {
+    pub fn of(effect: &Effect) -> Option<EffectKind> {
         Some(match effect {
             Effect::List { .. } => EffectKind::List,
             Effect::MakeDir { .. } => EffectKind::MakeDir,
@@ -122,7 +122,7 @@ impl Target<'_> {
     }
 
     /// The target of an effect. `None`: the disk doesn't execute it.
-    pub(crate) fn for_effect(effect: &Effect) -> Option<Target<'_>> {
+    pub fn of(effect: &Effect) -> Option<Target<'_>> {
         match effect {
             Effect::List { dir: path }
             | Effect::MakeDir { path }

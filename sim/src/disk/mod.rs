@@ -50,7 +50,7 @@
 //!
 //! ```
 //! use bytes::Bytes;
-//! use plimsoll_core::effect::{Effect, EffectId, FileId};
+//! use plimsoll_core::engine::effect::{Effect, EffectId, FileId};
 //! use plimsoll_sim::disk::{Options, POSIX, SimDisk};
 //!
 //! /// Appends one record to a new log and answers "durable".
@@ -100,7 +100,6 @@ mod kind;
 mod membership;
 mod names;
 mod profile;
-mod released;
 #[cfg(test)]
 mod tests;
 
@@ -117,10 +116,9 @@ use crash::LazyPath;
 use file::File;
 pub(crate) use hash::StateHash;
 use names::{Dir, Ino};
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::effect::{Effect, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 const ROOT: Ino = 1;
 /// How many removed files are remembered, because their content may show through as stale.
@@ -155,12 +153,12 @@ impl Options {
 pub enum Fault {
     /// It fails, and nothing of it was done. A force fails in the first way that the profile lists
     /// ([`failed_force`](Profile::failed_force)). A failed directory force leaves its operations soft.
-    Error(plimsoll_core::effect::IoErrorKind),
+    Error(IoErrorKind),
     /// It fails after a part was done: the first `bytes` of a write. Effects on names, truncations and `CloseFile` are done
     /// completely and fail all the same. Reads and forces fail as with `Error`.
     Partial {
         /// The error.
-        kind: plimsoll_core::effect::IoErrorKind,
+        kind: IoErrorKind,
         /// How much of a write was done.
         bytes: u64,
     },
@@ -211,8 +209,6 @@ struct QueuedEffect {
     id: EffectId,
     seq: u64,
     effect: Effect,
-    /// The converted effect, which [`SimDisk::pending`] lends.
-    released: OnceLock<plimsoll_core::effect::Effect>,
 }
 
 impl SimDisk {
@@ -245,15 +241,21 @@ impl SimDisk {
         self.options.capacity_bytes = bytes;
     }
 
-    /// [`SimDisk::submit`] with the engine's types.
-    pub(crate) fn enqueue(&mut self, id: EffectId, effect: Effect) {
-        assert!(EffectKind::for_effect(&effect).is_some(), "not an effect on the disk: {effect:?}");
-        self.seq += 1;
-        self.pending.push(QueuedEffect { id, seq: self.seq, effect, released: OnceLock::new() });
+    /// The path that an effect is about: its own (for a rename the new one), or the name of its file according to
+    /// `name`. `None`: the effect is not about the disk.
+    pub fn path_in(effect: &Effect, name: impl FnOnce(FileId) -> String) -> Option<String> {
+        Some(Target::of(effect)?.path(name))
     }
 
-    /// [`SimDisk::pending`] with the engine's types.
-    pub(crate) fn queued(&self) -> impl Iterator<Item = (EffectId, &Effect)> {
+    /// Submits an effect. This fixes what a force covers. Panics if the effect is not about the disk.
+    pub fn submit(&mut self, id: EffectId, effect: Effect) {
+        assert!(EffectKind::of(&effect).is_some(), "not an effect on the disk: {effect:?}");
+        self.seq += 1;
+        self.pending.push(QueuedEffect { id, seq: self.seq, effect });
+    }
+
+    /// The effects that were submitted and not executed, in the order of submission.
+    pub fn pending(&self) -> impl Iterator<Item = (EffectId, &Effect)> {
         self.pending.iter().map(|pending| (pending.id, &pending.effect))
     }
 
@@ -263,8 +265,14 @@ impl SimDisk {
         self.runnable_places().into_iter().map(|at| self.pending[at].id).collect()
     }
 
-    /// [`SimDisk::execute`] with the engine's types.
-    pub(crate) fn run(&mut self, id: EffectId, fault: Option<Fault>) -> Result<Outcome, IoError> {
+    /// Executes a [runnable](SimDisk::runnable) effect, and returns its completion.
+    ///
+    /// # Panics
+    /// The effect is not runnable. Then the driver is wrong, and not the program under test.
+    ///
+    /// # Errors
+    /// The error of the fault, or of a correct disk: `NotFound`, `Exists`, `NoSpace`, `AfterFailedWrite`.
+    pub fn execute(&mut self, id: EffectId, fault: Option<Fault>) -> Result<Outcome, IoError> {
         let at = match self.pending.first() {
             Some(oldest) if oldest.id == id => Some(0),
             _ => self.runnable_places().into_iter().find(|at| self.pending[*at].id == id),
@@ -275,12 +283,12 @@ impl SimDisk {
 
     /// Submits an effect and executes it at once, under an id that no process reaches.
     pub(crate) fn apply(&mut self, effect: Effect) -> Result<Outcome, IoError> {
-        self.enqueue(EffectId(u64::MAX), effect);
-        self.run(EffectId(u64::MAX), None)
+        self.submit(EffectId(u64::MAX), effect);
+        self.execute(EffectId(u64::MAX), None)
     }
 
-    /// [`SimDisk::execute_all`] with the engine's types.
-    pub(crate) fn run_all(&mut self) -> Vec<(EffectId, Result<Outcome, IoError>)> {
+    /// Executes all pending effects in the order of submission, without faults.
+    pub fn execute_all(&mut self) -> Vec<(EffectId, Result<Outcome, IoError>)> {
         let pending = std::mem::take(&mut self.pending);
         pending.iter().map(|pending| (pending.id, self.carry_out(pending.seq, &pending.effect, None))).collect()
     }
@@ -306,8 +314,11 @@ impl SimDisk {
         self.forget_process();
     }
 
-    /// [`SimDisk::range`] with the engine's types.
-    pub(crate) fn read_range(&self, file: FileId, position: u64, length: u64) -> Result<Bytes, IoError> {
+    /// The bytes of a file range in a reply. Call it when the reply is emitted, because the file may be closed later.
+    ///
+    /// # Errors
+    /// The file is not open, or its sectors can't be read.
+    pub fn read_range(&self, file: FileId, position: u64, length: u64) -> Result<Bytes, IoError> {
         let ino = self.handle(file)?.ino;
         self.read(ino, position, length).map(Bytes::from)
     }

@@ -4,8 +4,7 @@ pub(crate) mod client;
 pub(crate) mod panics;
 pub(crate) mod process;
 
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::effect::{Effect, IoError, Outcome};
+use plimsoll_core::engine::effect::{Effect, EffectId, IoError, Outcome};
 use plimsoll_core::engine::event::{Event, Now};
 use plimsoll_core::engine::recovery::Tool;
 use std::collections::VecDeque;

@@ -3,10 +3,9 @@
 use crate::disk::SimDisk;
 use crate::notice::Notice;
 use bytes::Bytes;
-use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, Halt, ReplyPart};
+use plimsoll_core::engine::effect::{Effect, EffectId, Halt, ReplyPart};
 use plimsoll_core::engine::event::{Event, Now};
 use std::collections::VecDeque;
 
@@ -66,7 +65,7 @@ impl Process {
                 Effect::Halt(halt) => self.halted = Some(halt),
                 Effect::Stopped => self.stopped = true,
                 Effect::SetReading { .. } | Effect::Disconnect { .. } => {}
-                effect => self.disk.enqueue(id, effect),
+                effect => self.disk.submit(id, effect),
             }
         }
         Some(replies)

@@ -65,7 +65,7 @@ impl Crash<'_> {
         let end = if self.end == ProcessEnd::Killed { "the process is killed" } else { "the power fails" };
         let pending: Vec<String> = self
             .disk
-            .queued()
+            .pending()
             .filter(|(_, effect)| changes_something(effect))
             .map(|(_, effect)| in_words(self.disk, effect))
             .collect();

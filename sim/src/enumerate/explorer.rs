@@ -110,7 +110,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
         }
         self.counters().distinct.fetch_add(1, Relaxed);
         // A power loss leaves many disks. Bits flip only on those of a moment without pending effects.
-        let is_quiet = crash.end == ProcessEnd::Killed || at.queued().next().is_none();
+        let is_quiet = crash.end == ProcessEnd::Killed || at.pending().next().is_none();
         if self.search.workload.rots && crash.rot.is_none() && is_quiet {
             self.flip_each_byte(crash, at, &left, clients);
         }
@@ -159,7 +159,7 @@ impl Observer for Explorer<'_, '_> {
             // The pending effects count, too: a kill may leave a part of a write.
             let mut hash = StateHash::new();
             hash.wide(key_of(disk, promised));
-            disk.queued().for_each(|(id, _)| hash.number(id.0));
+            disk.pending().for_each(|(id, _)| hash.number(id.0));
             if self.search.stop.load(Relaxed) || !self.seen.insert(hash.finish()) {
                 continue;
             }

@@ -6,15 +6,14 @@ use crate::check::recovery::Recovered;
 use crate::check::requests::Disks;
 use crate::check::{clean_mark, effects};
 use crate::disk::{Fault, SimDisk, Target};
-use crate::driver::{START_TIME, advance_to, process::Process};
+use crate::driver::process::Process;
+use crate::driver::{START_TIME, advance_to};
 use crate::paths;
 use crate::promise::{Broken, broken};
 use bytes::Bytes;
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::effect::IoErrorKind;
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect};
+use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId, IoErrorKind};
 use plimsoll_core::engine::event::{Event, Now};
 use std::collections::{BTreeSet, VecDeque};
 
@@ -120,14 +119,14 @@ impl Machine {
         while let Some((done, mut disk)) = queue.pop_front() {
             // Effects that change nothing make no difference, so they are executed in every subset.
             while let Some(id) = runnable(&disk).into_iter().find(|(_, changes)| !changes).map(|(id, _)| id) {
-                let _ = disk.run(id, None);
+                let _ = disk.execute(id, None);
             }
             for (id, _) in runnable(&disk) {
                 let mut more: BTreeSet<EffectId> = done.clone();
                 more.insert(id);
                 if seen.insert(more.clone()) {
                     let mut next = disk.clone();
-                    let _ = next.run(id, None);
+                    let _ = next.execute(id, None);
                     queue.push_back((more, next));
                 }
             }
@@ -151,7 +150,7 @@ impl Machine {
             let Some((id, effect)) = self.next() else { return observer.at(self, clients) };
             if changes_something(&effect) {
                 let name = |file| self.process.disk.path_of(file).unwrap_or_default();
-                let path = || Target::for_effect(&effect).map(|target| target.path(name)).unwrap_or_default();
+                let path = || Target::of(&effect).map(|target| target.path(name)).unwrap_or_default();
                 clean_mark::check(&effect, path, |path| self.process.disk.cached_file(path, 0, u64::MAX))?;
                 observer.at(self, clients)?;
                 self.ops += 1;
@@ -159,7 +158,7 @@ impl Machine {
             let fault = self.fault_of(&effect);
             // The broker relies on no byte of a new file that it has not renamed yet.
             let is_packing = self.process.ready && self.is_of_packing(&effect);
-            let result = self.process.disk.run(id, fault);
+            let result = self.process.disk.execute(id, fault);
             if result.is_err() && !is_packing && matches!(effect, Effect::Force { .. } | Effect::ForceDir { .. }) {
                 clients.a_force_failed();
             }
@@ -194,7 +193,7 @@ impl Machine {
 
     fn next(&self) -> Option<(EffectId, Effect)> {
         let first = *self.process.disk.runnable().first()?;
-        let (id, effect) = self.process.disk.queued().find(|(id, _)| *id == first)?;
+        let (id, effect) = self.process.disk.pending().find(|(id, _)| *id == first)?;
         Some((id, effect.clone()))
     }
 
@@ -265,7 +264,7 @@ impl Machine {
 /// The effects that may be executed next, and whether each can change the disk.
 fn runnable(disk: &SimDisk) -> Vec<(EffectId, bool)> {
     let runnable = disk.runnable();
-    let pending = disk.queued().filter(|(id, _)| runnable.contains(id));
+    let pending = disk.pending().filter(|(id, _)| runnable.contains(id));
     pending.map(|(id, effect)| (id, changes_something(effect))).collect()
 }
 

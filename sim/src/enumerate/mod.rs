@@ -30,7 +30,7 @@ mod workload;
 mod workloads;
 
 pub use workload::Workload;
-pub use workloads::{WORKLOADS, workloads_v2};
+pub use workloads::WORKLOADS;
 
 use crate::check::recovery::Recovered;
 use crate::disk::{Fault, Options, Replay, SimDisk, StateHash};
@@ -40,13 +40,13 @@ use clients::Clients;
 use crash::{BitFlip, Crash, CrashFinder, ProcessEnd};
 use explorer::{Explorer, SeenStates};
 use machine::{FailingEffects, Machine, NoObserver, Observer};
-use plimsoll_core::config::Config as ReleasedConfig;
-use plimsoll_core::effect::IoErrorKind;
 use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::IoErrorKind;
 use read_back::ReadBack;
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex};
 use workload::{ClientId, FailureSelection, KAFKA, OPERATOR, WorkloadStep};
 
@@ -124,7 +124,7 @@ pub struct Progress {
 pub fn enumerate(
     workload: &'static Workload,
     settings: &Settings,
-    configure: &(dyn Fn(&mut ReleasedConfig) + Sync),
+    configure: &(dyn Fn(&mut Config) + Sync),
     progress: &(dyn Fn(Progress) + Sync),
 ) -> Result<Findings, String> {
     let findings = Search::new(workload, settings, configure).run(progress)?;
@@ -144,7 +144,7 @@ pub fn enumerate(
 pub fn replay(
     workload: &'static Workload,
     path: &str,
-    configure: &(dyn Fn(&mut ReleasedConfig) + Sync),
+    configure: &(dyn Fn(&mut Config) + Sync),
     say: &mut dyn FnMut(String),
 ) -> Result<Option<Finding>, String> {
     let settings = Settings { depth: Some(0), threads: 1, states_max: u64::MAX, first_only: true };
@@ -221,10 +221,10 @@ impl<'a> Search<'a> {
     fn new(
         workload: &'static Workload,
         settings: &'a Settings,
-        configure: &(dyn Fn(&mut ReleasedConfig) + Sync),
+        configure: &(dyn Fn(&mut Config) + Sync),
     ) -> Search<'a> {
         let mut config = (workload.config)();
-        ReleasedConfig::edit(&mut config, configure);
+        configure(&mut config);
         Search {
             workload,
             settings,

@@ -242,8 +242,8 @@ const IN_TRANSACTION: Workload = Workload {
     ..PLAIN
 };
 
-/// All workloads, in the order in which they run. Add new ones at the end, because [`WORKLOADS`] is released.
-static ALL: &[Workload] = &[
+/// All workloads, in the order in which they run.
+pub static WORKLOADS: &[Workload] = &[
     Workload {
         name: "levels",
         about: "publishes at all levels with group commit, and readers at the durable watermark",
@@ -1159,28 +1159,3 @@ static ALL: &[Workload] = &[
         ..IN_TRANSACTION
     },
 ];
-
-/// The first workloads. The array is closed (decision 21): see [`workloads_v2`].
-pub static WORKLOADS: [Workload; 49] = {
-    let (mut first, mut index) = ([PLAIN; 49], 0);
-    while index < first.len() {
-        first[index] = Workload { ..ALL[index] };
-        index += 1;
-    }
-    first
-};
-
-/// All workloads: those of [`WORKLOADS`], and those that were added after it.
-pub fn workloads_v2() -> impl Iterator<Item = &'static Workload> {
-    ALL.iter()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_released_workloads_keep_their_places() {
-        assert_eq!((WORKLOADS[0].name, WORKLOADS[48].name), ("levels", "rot"));
-    }
-}

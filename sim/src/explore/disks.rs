@@ -293,7 +293,7 @@ impl World {
     /// A machine beside the world that has only this disk, and reads all of it at a start.
     pub(super) fn second_machine(&self, disk: SimDisk) -> Machine {
         let config = Config { check_before_ready_bytes: 0, ..self.machine.config.clone() };
-        let mut machine = Machine::with_config(config, Needed::Majority, 1, disk.options());
+        let mut machine = Machine::new(config, Needed::Majority, 1, disk.options());
         (machine.directories[0].disk, machine.now) = (disk, self.machine.now);
         machine.mutation = self.machine.mutation.mutant().map_or_else(Mutation::none, Mutation::of);
         machine.kill(&mut Replay::default());

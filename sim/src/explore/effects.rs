@@ -7,8 +7,7 @@ use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::feature::Hazard;
 use crate::paths;
 use crate::trace::{Kind, Lane};
-use plimsoll_core::effect::{EffectId, IoErrorKind};
-use plimsoll_core::engine::effect::{CopyId, Effect};
+use plimsoll_core::engine::effect::{CopyId, Effect, EffectId, IoErrorKind};
 use plimsoll_core::engine::format::layout;
 
 /// An effect on the primary.

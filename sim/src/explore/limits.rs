@@ -5,8 +5,7 @@ use super::state::{Flow, World};
 use crate::check::limits;
 use crate::clients::{LINE, REDIS, TOPICS};
 use crate::feature::Hazard;
-use crate::history::call::RATE_PERIOD_MS;
-use crate::history::call::{Call, LogOp, Queue, QueueOp};
+use crate::history::call::{Call, LogOp, Queue, QueueOp, RATE_PERIOD_MS};
 use crate::history::register::Cell;
 
 impl World {

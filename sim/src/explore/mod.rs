@@ -26,7 +26,7 @@ mod audit;
 mod backup;
 mod calm;
 mod coincidences;
-pub(crate) mod coverage;
+pub mod coverage;
 mod damage;
 mod detection;
 mod direct;
@@ -65,9 +65,7 @@ use crate::driver::panics;
 use crate::excuse::Obligations;
 use crate::feature::{Feature, Meetings};
 use crate::mutant::Mutant;
-use crate::promise::{Broken, Counts, broken};
 use crate::tape::Decider;
-use plimsoll_core::config::Config;
 use state::{EarlyEnd, Flow, World};
 use std::collections::BTreeMap;
 
@@ -75,7 +73,6 @@ use std::collections::BTreeMap;
 pub(crate) const TAPE_HEADING: &str = "plimsoll-sim tape 2";
 
 /// A finished run.
-#[non_exhaustive]
 pub struct Explored {
     /// Its verdict, its tape and its trace.
     pub finished: Finished,
@@ -92,16 +89,6 @@ impl Explored {
     pub fn count(&self, what: &str) -> u64 {
         self.census.get(what).copied().unwrap_or(0)
     }
-
-    /// For the functions that report every failure as a broken promise.
-    pub(crate) fn counts(&self) -> Result<Counts, Broken> {
-        let [replies, delivered, interrupted] =
-            ["replies", "delivered", "requests interrupted"].map(|it| self.count(it));
-        match &self.finished.verdict {
-            Verdict::Clean => Ok(Counts { replies, delivered, interrupted }),
-            verdict => broken(verdict.promise(), verdict.words()),
-        }
-    }
 }
 
 /// Runs the world to its end. A tape needs no preset. `keep_words`: the trace keeps its text.
@@ -112,16 +99,6 @@ pub fn run(decider: Decider, preset: Preset, mutant: Option<Mutant>, keep_words:
 /// Runs [`Preset::ONE_DISK`] with a storm that ends after so many steps.
 pub(crate) fn run_for_steps(decider: Decider, mutant: Option<Mutant>, steps_max: u64) -> Explored {
     World { steps_max, ..World::new(decider, Preset::ONE_DISK, mutant, &|_| {}, false) }.explore()
-}
-
-/// Runs a seed. `change` can change the settings, and `tell` gets everything that has happened.
-pub(crate) fn run_and_tell(seed: u64, preset: Preset, change: &dyn Fn(&mut Config), tell: &dyn Fn(&str)) -> Explored {
-    let explored =
-        World::new(Decider::seeded(seed, false), preset, None, &|config| Config::edit(config, change), true).explore();
-    for line in explored.finished.trace.lines.iter().flatten() {
-        tell(&line.text);
-    }
-    explored
 }
 
 impl World {

@@ -10,8 +10,7 @@ use crate::history::call::{Call, LogOp, Operation, Outcome, SESSION_MS};
 use crate::kafka::scram;
 use crate::trace::{Kind, Lane};
 use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::effect::ConnectionId;
-use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::engine::effect::{ConnectionId, CopyId};
 
 /// How long a reply may take beyond the waits that the request and the settings name (P22).
 const REPLY_MS: u64 = 5000;

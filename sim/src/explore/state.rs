@@ -5,7 +5,8 @@ use super::coverage::{Phase, Sequences};
 use super::havoc::DamageExtent;
 use super::plan::{Plan, Preset};
 use crate::check::survival::{DroppedMessage, Survival};
-use crate::clients::{self, client::Client};
+use crate::clients::client::Client;
+use crate::clients::{self};
 use crate::dice::Dice;
 use crate::disk::{EffectKind, Seeded, SimDisk};
 use crate::excuse::Excuse;
@@ -19,11 +20,9 @@ use crate::promise::Broken;
 use crate::tape::Decider;
 use crate::trace::{Kind, Lane, Trace};
 use crate::verdict::Stats;
-use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::config::XaddLevel;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId};
+use plimsoll_core::engine::config::{Config, XaddLevel};
+use plimsoll_core::engine::effect::{ConnectionId, CopyId, EffectId};
 use plimsoll_core::engine::settings::Setting;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -268,7 +267,7 @@ impl World {
         let has_priorities = dice.percent_aside("a topic has priorities", percent);
         history.xadd_replicated = config.xadd_level == XaddLevel::Replicated;
         history.replicates_by_default = plan.has_copies() && config.defaults_to_safest;
-        let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
+        let mut machine = Machine::new(config, plan.needed, plan.directories, &plan.disk);
         machine.workers.are_used = dice.percent_aside("other threads compute", 50);
         machine.mutant = mutant.and_then(Mutant::of_copies);
         machine.now.wall_ms += if has_right_clock { UNTIL_CLOCK_COUNTS_MS } else { 0 };
@@ -314,7 +313,7 @@ impl World {
     /// Another machine with the same settings and the same time, and with empty disks.
     pub(super) fn new_machine(&mut self) -> Machine {
         let Plan { needed, directories, ref disk, has_store, .. } = self.plan;
-        let mut machine = Machine::with_config(self.machine.config.clone(), needed, directories, disk);
+        let mut machine = Machine::new(self.machine.config.clone(), needed, directories, disk);
         machine.workers.are_used = self.machine.workers.are_used;
         self.machines += 1;
         (machine.random, machine.mutant, machine.now) = (self.machines, self.machine.mutant, self.machine.now);

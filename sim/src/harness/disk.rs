@@ -2,7 +2,7 @@
 
 use crate::disk::{SimDisk, base_name, parent};
 use bytes::Bytes;
-use plimsoll_core::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, ReplyPart};
+use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, ReplyPart};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A disk in memory that executes each effect at once and correctly.
@@ -105,6 +105,10 @@ impl NaiveDisk {
             }
             Effect::OnCopy { .. }
             | Effect::Claim
+            | Effect::ClaimUnused
+            | Effect::LastWrite
+            | Effect::ProbeWrite
+            | Effect::Version { .. }
             | Effect::Compare { .. }
             | Effect::Together { .. }
             | Effect::Reply { .. }

@@ -4,8 +4,8 @@
 //! that were not executed. [`Harness`] owns a broker, such a disk, a clock and the clients. It delivers completions in order:
 //!
 //! ```
-//! use plimsoll_core::config::Config;
-//! use plimsoll_core::effect::{Effect, IoErrorKind};
+//! use plimsoll_core::engine::config::Config;
+//! use plimsoll_core::engine::effect::{Effect, IoErrorKind};
 //! use plimsoll_sim::harness::Harness;
 //!
 //! let mut h = Harness::new(Config { gather_ns_max: 0, ..Config::default() });
@@ -26,14 +26,16 @@ mod disk;
 pub use disk::NaiveDisk;
 
 use crate::check::clean_mark;
-use crate::driver::{START_TIME, advance_to, client::Client};
+use crate::driver::client::Client;
+use crate::driver::{START_TIME, advance_to};
 use crate::passwords;
 use bytes::Bytes;
-use plimsoll_core::config::{Config, ConfigV2};
-use plimsoll_core::effect::convert::{ReleasedBackend, engine_result};
-use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Effects, Halt, IoErrorKind, Outcome, ReplyPart, Report};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{
+    ConnectionId, Effect, EffectId, Effects, Halt, IoErrorKind, Outcome, ReplyPart, Report,
+};
 use plimsoll_core::engine::event::{Event, Now};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -60,8 +62,6 @@ pub struct Harness {
     /// Whether `Stopped` was emitted since the last start.
     pub stopped: bool,
     broker: Broker,
-    /// That of the last start or reload.
-    config: plimsoll_core::engine::config::Config,
     now: Now,
     todo: VecDeque<(EffectId, Effect)>,
     events: VecDeque<Event>,
@@ -80,19 +80,13 @@ impl Harness {
 
     /// A broker on a given disk, before it starts.
     pub fn with_disk(config: Config, disk: NaiveDisk) -> Harness {
-        Harness::with_disk_v2(config.into(), disk)
-    }
-
-    /// The same with every setting. Those that a [`Config`] lacks keep their values in restarts and reloads.
-    pub fn with_disk_v2(config: ConfigV2, disk: NaiveDisk) -> Harness {
         Harness {
             disk,
             effects: Vec::new(),
             reports: Vec::new(),
             halted: None,
             stopped: false,
-            broker: Broker::new(config.clone().into()).expect("a valid configuration"),
-            config: config.into(),
+            broker: Broker::new(config).expect("a valid configuration"),
             now: START_TIME,
             todo: VecDeque::new(),
             events: VecDeque::new(),
@@ -118,8 +112,7 @@ impl Harness {
 
     /// Gives the broker another configuration, and runs until it is quiet.
     pub fn reconfigure(&mut self, config: Config) {
-        config.apply_to(&mut self.config);
-        let config = Box::new(self.config.clone());
+        let config = Box::new(config);
         self.tell(Event::Reconfigure { config, changed_elsewhere: Vec::new(), kept_elsewhere: Vec::new() });
         self.run();
     }
@@ -332,8 +325,7 @@ impl Harness {
 
     /// [`Harness::kill_and_restart`] without the start.
     pub fn kill(&mut self, config: Config) {
-        config.apply_to(&mut self.config);
-        self.broker = Broker::new(self.config.clone()).expect("a valid configuration");
+        self.broker = Broker::new(config).expect("a valid configuration");
         self.disk.close_all();
         self.todo.clear();
         self.events.clear();
@@ -355,12 +347,12 @@ impl Harness {
     }
 
     fn on_connection(&mut self, connection: ConnectionId, effect: Effect) {
-        self.clients.get_mut(&connection).expect("a known connection").carry_out(effect.into(), &mut self.events);
+        self.clients.get_mut(&connection).expect("a known connection").carry_out(effect, &mut self.events);
     }
 
     fn handle(&mut self, event: Event) {
         let mut emitted = Vec::new();
-        self.broker.handle(self.now, event, &mut ReleasedBackend(&mut emitted));
+        self.broker.handle(self.now, event, &mut emitted);
         self.effects.extend(emitted.iter().cloned());
         self.todo.extend(emitted);
     }
@@ -379,11 +371,11 @@ impl Harness {
             Effect::Stopped => self.stopped = true,
             Effect::CheckPassword { password, hash } => {
                 let result = Ok(Outcome::Checked(passwords::is_right(&password, &hash)));
-                self.events.push_back(Event::Completed { id, result: engine_result(result) });
+                self.events.push_back(Event::Completed { id, result });
             }
             effect => {
                 let read = |path: &str| Some(self.disk.file(path)?.to_vec());
-                let checked = clean_mark::check(&effect.clone().into(), || path.into(), read);
+                let checked = clean_mark::check(&effect, || path.into(), read);
                 checked.unwrap_or_else(|broken| panic!("{}: {}", broken.promise, broken.what));
                 let hold = self.hold.as_ref().is_some_and(|matches| matches(&effect, path));
                 let failure = self.failures.iter().position(|(matches, _)| matches(&effect, path));
@@ -391,7 +383,7 @@ impl Harness {
                     Some(index) => self.disk.fail(&effect, self.failures.remove(index).1),
                     None => self.disk.execute(&effect),
                 };
-                let event = Event::Completed { id, result: engine_result(result) };
+                let event = Event::Completed { id, result };
                 if hold {
                     self.held.push(event);
                 } else {
@@ -413,7 +405,7 @@ impl Effects for Harness {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::effect::FileId;
+    use plimsoll_core::engine::effect::FileId;
 
     fn s(path: &str) -> String {
         path.to_owned()

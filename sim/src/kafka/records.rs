@@ -141,7 +141,6 @@ fn decode_without(bytes: &[u8], aborted: &[&Value]) -> Option<Fetched> {
 
 /// How a control batch ends a transaction.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Marker {
     /// Its records are no messages.
     Abort,
@@ -151,7 +150,6 @@ pub enum Marker {
 
 /// One batch of a response to Fetch.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct FetchedBatch {
     /// Its base offset.
     pub base: i64,

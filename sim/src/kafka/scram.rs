@@ -4,9 +4,8 @@ use super::wire::{self, Parts};
 use crate::machine::Machine;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hmac_sha256::{HMAC, Hash};
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::access::{User, Users};
+use plimsoll_core::engine::access::{Identity, User, Users};
+use plimsoll_core::engine::effect::ConnectionId;
 use serde_json::{Value, json};
 
 /// That of every user in the simulated file.
@@ -22,7 +21,6 @@ pub(crate) fn add_credentials(users: &mut Users) {
 
 /// Why a client is not signed in.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Failure {
     /// The broker has answered with an error, or has not proved itself.
     Refused,

@@ -16,20 +16,19 @@ pub use store::Store;
 
 use crate::copies::mutant::CopyMutant;
 use crate::disk::{Choices, EffectKind, Fault, Options, Seeded, SimDisk, Target};
-use crate::driver::{START_TIME, advance_to, client::Client};
+use crate::driver::client::Client;
+use crate::driver::{START_TIME, advance_to};
 use crate::mutant::{Mutation, Tampering};
 use crate::notice::Notice;
 use crate::passwords;
 use bytes::Bytes;
-use plimsoll_core::config::{Config as ReleasedConfig, ConfigV2};
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::effect::IoErrorKind;
-use plimsoll_core::engine;
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, FileId, HaltKind, IoError, Outcome, Report};
+use plimsoll_core::engine::effect::{
+    ConnectionId, CopyId, Effect, EffectId, FileId, HaltKind, IoError, IoErrorKind, Outcome, Report,
+};
 use plimsoll_core::engine::event::{Event, Now};
 use plimsoll_core::engine::recovery::Tool;
 use plimsoll_core::engine::settings::Setting;
@@ -169,7 +168,7 @@ pub struct Machine {
     /// Why the last process has halted, if it has.
     pub(crate) halt: Option<HaltKind>,
     /// How the last effect in a directory has failed, if it has.
-    pub(crate) last_error: Option<engine::effect::IoErrorKind>,
+    pub(crate) last_error: Option<IoErrorKind>,
     pub(crate) needed: Needed,
     /// What the client had not read whose connection the broker has closed last.
     pub(crate) last_words: Option<Vec<u8>>,
@@ -190,16 +189,6 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// A machine with empty disks, on which no process runs.
-    pub fn new(config: ReleasedConfig, needed: Needed, directories: usize, options: &Options) -> Machine {
-        Machine::with_config(config.into(), needed, directories, options)
-    }
-
-    /// As [`Machine::new`], with every setting.
-    pub fn with_config_v2(config: ConfigV2, needed: Needed, directories: usize, options: &Options) -> Machine {
-        Machine::with_config(config.into(), needed, directories, options)
-    }
-
     /// The same with `--default-level durable --visible durable`, for tests of what only the primary has.
     #[must_use]
     pub fn with_lowered_levels(mut self) -> Machine {
@@ -212,7 +201,8 @@ impl Machine {
         self.config.topic_defaults.set(Setting::Visible, Some(0));
     }
 
-    pub(crate) fn with_config(config: Config, needed: Needed, directories: usize, options: &Options) -> Machine {
+    /// A machine with empty disks, on which no process runs.
+    pub fn new(config: Config, needed: Needed, directories: usize, options: &Options) -> Machine {
         let empty = |_| Directory { disk: SimDisk::new(options.clone()), condition: Condition::Works };
         Machine {
             directories: (0..directories).map(empty).collect(),
@@ -369,7 +359,7 @@ impl Machine {
     pub fn runnable(&self) -> Vec<(CopyId, EffectId)> {
         let mut runnable = Vec::new();
         for (copy, directory) in (0..).map(CopyId).zip(&self.directories) {
-            if directory.condition == Condition::Hangs || directory.disk.queued().next().is_none() {
+            if directory.condition == Condition::Hangs || directory.disk.pending().next().is_none() {
                 continue;
             }
             for id in directory.disk.runnable() {
@@ -390,12 +380,12 @@ impl Machine {
 
     /// Whether the stall of this directory holds an effect back.
     pub(crate) fn has_stalled_effect(&self, copy: CopyId) -> bool {
-        self.disk(copy).queued().any(|(id, _)| self.is_stalled(copy, id))
+        self.disk(copy).pending().any(|(id, _)| self.is_stalled(copy, id))
     }
 
     fn is_stalled(&self, copy: CopyId, id: EffectId) -> bool {
         let Some(stall) = self.stalls.get(&copy) else { return false };
-        self.directories[copy.0 as usize].disk.queued().any(|(of, effect)| of == id && stall.holds(effect))
+        self.directories[copy.0 as usize].disk.pending().any(|(of, effect)| of == id && stall.holds(effect))
     }
 
     /// The number of the copy in the object store.
@@ -410,20 +400,18 @@ impl Machine {
 
     /// The kind of a runnable effect.
     pub(crate) fn kind_of(&self, effect: (CopyId, EffectId)) -> Option<EffectKind> {
-        EffectKind::for_effect(self.peek(effect)?.0)
+        EffectKind::of(self.peek(effect)?.0)
     }
 
     /// The path that a runnable effect is about.
     pub(crate) fn path_of(&self, effect: (CopyId, EffectId)) -> String {
         let Some((effect, disk)) = self.peek(effect) else { return String::new() };
-        Target::for_effect(effect)
-            .map(|target| target.path(|file| disk.path_of(file).unwrap_or_default()))
-            .unwrap_or_default()
+        Target::of(effect).map(|target| target.path(|file| disk.path_of(file).unwrap_or_default())).unwrap_or_default()
     }
 
     pub(crate) fn peek(&self, (copy, id): (CopyId, EffectId)) -> Option<(&Effect, &SimDisk)> {
         match self.directories.get(copy.0 as usize) {
-            Some(Directory { disk, .. }) => Some((disk.queued().find(|(of, _)| *of == id)?.1, disk)),
+            Some(Directory { disk, .. }) => Some((disk.pending().find(|(of, _)| *of == id)?.1, disk)),
             None => self.store.as_ref()?.access.peek(),
         }
     }
@@ -444,10 +432,10 @@ impl Machine {
         }
         let Directory { disk, condition } = &mut self.directories[copy.0 as usize];
         // A file is closed whatever the disk does.
-        let kind = disk.queued().find(|(of, _)| *of == id).and_then(|(_, effect)| EffectKind::for_effect(effect));
+        let kind = disk.pending().find(|(of, _)| *of == id).and_then(|(_, effect)| EffectKind::of(effect));
         let fails = *condition == Condition::Fails && kind != Some(EffectKind::Close);
         let fault = fails.then_some(Fault::Error(IoErrorKind::Other)).or(fault);
-        let result = self.mutation.told(kind, disk.run(id, fault));
+        let result = self.mutation.told(kind, disk.execute(id, fault));
         self.last_error = result.as_ref().err().map(|error| error.kind);
         self.pass(EFFECT_NS);
         match self.delays_next_until_ns.take() {
@@ -667,10 +655,10 @@ impl Machine {
                 Effect::OnCopy { copy, effect } if copy == self.store_id() => {
                     self.store.as_mut().expect("it was given").access.submit(id, *effect);
                 }
-                Effect::OnCopy { copy, effect } => self.directories[copy.0 as usize].disk.enqueue(id, *effect),
-                effect if EffectKind::for_effect(&effect).is_some() => {
+                Effect::OnCopy { copy, effect } => self.directories[copy.0 as usize].disk.submit(id, *effect),
+                effect if EffectKind::of(&effect).is_some() => {
                     let first = first.expect("a chooser names the directory");
-                    self.directories[first.0 as usize].disk.enqueue(id, effect);
+                    self.directories[first.0 as usize].disk.submit(id, effect);
                 }
                 Effect::CheckPassword { password, hash } => {
                     let result = Ok(Outcome::Checked(passwords::is_right(&password, &hash)));
@@ -700,7 +688,7 @@ impl Machine {
                 }
                 _ => {}
             }
-            if tampering != Tampering::None && EffectKind::for_effect(&effect).is_some() {
+            if tampering != Tampering::None && EffectKind::of(&effect).is_some() {
                 self.events.push_back(Event::Completed { id, result: Ok(Outcome::Done) });
             }
             if tampering != Tampering::Lost {

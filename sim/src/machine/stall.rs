@@ -4,7 +4,6 @@ use plimsoll_core::engine::effect::Effect;
 
 /// Which effects never end. All others do.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Stall {
     /// All that change something, as after `fsfreeze`.
     Changes,

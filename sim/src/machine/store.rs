@@ -4,8 +4,7 @@
 //! stored. Without a force, the store may keep any beginning of what was asked for.
 
 use crate::disk::{Choices, Options, Replay, SimDisk};
-use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::effect::{Effect, FileId, IoError, IoErrorKind, Outcome, Version};
+use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, Version};
 use plimsoll_core::engine::format::layout;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -295,8 +294,8 @@ impl StoreSession {
     }
 
     fn apply(&mut self, id: EffectId, effect: Effect) -> Result<Outcome, IoError> {
-        self.seen.enqueue(id, effect);
-        self.seen.run(id, None)
+        self.seen.submit(id, effect);
+        self.seen.execute(id, None)
     }
 
     /// The process is gone.

@@ -3,11 +3,11 @@
 use super::Machine;
 use crate::disk::SimDisk;
 use crate::driver;
+use plimsoll_core::engine::damage::repair::{Decisions, GroupOffset, Healer, Options, Repair, Repairer};
 use plimsoll_core::engine::effect::{CopyId, Effect};
 use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::recovery::Tool;
 use plimsoll_core::engine::settings::Setting;
-use plimsoll_core::recovery::Tool;
-use plimsoll_core::recovery::repair::{GroupOffset, Healer, Options, Repair, Repairer};
 
 impl Machine {
     /// All directories, and the store.
@@ -77,14 +77,16 @@ impl Machine {
         let options = Options { in_place: true, group_offset: Some(GroupOffset::Start), entropy, ..Options::default() };
         let names = copies.iter().map(|copy| self.name_of(*copy)).collect();
         let compacts = Some(self.config.topic_defaults.get(Setting::Compact) > Some(0));
-        let healer = Healer::with_compaction(names, None, true, entropy, compacts);
-        let repairer = match copies {
-            [] => Repairer::new(options),
+        let healer = Healer::new(names, None, true, entropy, compacts);
+        let healed = match copies {
+            [] => None,
             _ => match self.run_tool(healer, dir, copies, &mut effects)? {
-                Ok(healed) => Repairer::after(healed, options),
+                Ok(healed) => Some(healed),
                 Err(sentence) => return Some(Err(sentence)),
             },
         };
+        let repairer =
+            Repairer::new(healed, options, Decisions { commits_others: Some(false), ..Decisions::default() });
         self.run_tool(repairer, dir, copies, &mut effects)
     }
 
@@ -101,7 +103,7 @@ impl Machine {
         self.kill(&mut crate::disk::Replay::default());
         // They are only read.
         let mut copies: Vec<SimDisk> = copies.iter().map(|copy| self.content_of(*copy)).collect();
-        let ended = driver::run_tool(tool.into(), &mut self.now, 1000, |effect| {
+        let ended = driver::run_tool(tool, &mut self.now, 1000, |effect| {
             *effects = effects.checked_sub(1)?;
             Some(match effect {
                 Effect::OnCopy { copy, effect } => copies[copy.0 as usize].apply(*effect),

@@ -4,7 +4,6 @@ use std::fmt;
 
 /// One fault or mistake. `faults.rs` says what it is in each place.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Fault {
     /// A process or a connection ends.
     Kill,
@@ -28,7 +27,6 @@ pub enum Fault {
 
 /// Where it strikes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Place {
     /// The machine that serves when the moment begins.
     Primary,
@@ -42,7 +40,6 @@ pub enum Place {
 
 /// When it strikes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Moment {
     /// The pair is ready.
     Steady,
@@ -54,7 +51,6 @@ pub enum Moment {
 
 /// What the operator does next, to the machine that serves.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Step {
     /// Nothing.
     Nothing,
@@ -68,7 +64,6 @@ pub enum Step {
 
 /// One combination.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Case {
     /// What goes wrong.
     pub fault: Fault,

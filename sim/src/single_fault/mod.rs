@@ -36,7 +36,6 @@ const RECOVERY_MS: u64 = 120_000;
 const SWITCH_OVER_MS: u64 = 8_000;
 
 /// How a case has ended, and what happened in it.
-#[non_exhaustive]
 pub struct Finished {
     /// Whether a check has failed.
     pub verdict: Verdict,

@@ -84,7 +84,7 @@ impl Site {
         };
         configure(&mut config);
         let nodes = [0, 1].map(|index| {
-            let mut machine = Machine::with_config(config.clone(), Needed::Majority, 1, &options);
+            let mut machine = Machine::new(config.clone(), Needed::Majority, 1, &options);
             let mut reach = Reach::new(&store, Seeded::new(seed, 1 + u64::from(index)));
             reach.delay_ns = STORE_DELAY_MS * MILLIS;
             (machine.random, machine.store, machine.pair) = (index + 1, Some(reach), Some(PairState::new()));

@@ -2,9 +2,9 @@
 
 use super::{config, started_with_store};
 use crate::kafka_client::{at, only_partition, record, request};
-use plimsoll_core::config::{ConfigV2, XaddLevel};
-use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_core::engine::config::{Config, XaddLevel};
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 use plimsoll_sim::kafka::records::{self, ANYBODY};
@@ -19,10 +19,10 @@ const MESSAGES: usize = 240;
 
 /// A broker with a store, the topic `small`, and a client.
 pub(super) fn serving(memory_bytes: u64) -> (Machine, ConnectionId) {
-    let (mut config, options) = (ConfigV2::from(config()), Options::new(&POSIX));
+    let (mut config, options) = (Config::from(config()), Options::new(&POSIX));
     (config.memory_bytes, config.segment_bytes) = (memory_bytes, 1 << 30);
     config.xadd_level = XaddLevel::Replicated;
-    let mut machine = Machine::with_config_v2(config, Needed::Majority, 1, &options).with_lowered_levels();
+    let mut machine = Machine::new(config, Needed::Majority, 1, &options).with_lowered_levels();
     machine.store = Some(Reach::new(&Store::new(&options), Seeded::new(0, 0)));
     let client = started_with_store(&mut machine);
     assert_eq!(machine.ask(client, "CREATE @small\n"), "CREATED small\n");

@@ -1,10 +1,12 @@
 //! No healing brings back a value that compaction has deleted (P20).
 
 use super::{complete, config, machine, set, started, with_store};
-use plimsoll_core::config::Config;
-use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::{ConnectionId, CopyId};
-use plimsoll_core::recovery::repair::{self, Healer, Repairer};
+use crate::common::repairer_that_aborts;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::damage::repair;
+use plimsoll_core::engine::damage::repair::Healer;
+use plimsoll_core::engine::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Ended, Machine, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 
@@ -214,7 +216,7 @@ fn p20_a_directory_that_was_behind_loses_the_value_before_it_fetches_the_run_of_
 #[test]
 fn p20_a_repair_asks_whether_the_broker_compacts_by_default_only_if_that_matters() {
     let heal = |machine: &mut Machine, compacts| {
-        let healer = Healer::with_compaction(vec!["copy".into()], None, true, [1; 16], compacts);
+        let healer = Healer::new(vec!["copy".into()], None, true, [1; 16], compacts);
         machine.run_tool(healer, CopyId(0), &[CopyId(1)], &mut 1_000_000).unwrap().unwrap()
     };
     for compacts in [true, false] {
@@ -226,7 +228,7 @@ fn p20_a_repair_asks_whether_the_broker_compacts_by_default_only_if_that_matters
         set_copy(&mut machine, Condition::Works);
         assert_eq!(heal(&mut machine, None).questions.len(), 1);
         let options = repair::Options { in_place: true, ..Default::default() };
-        let repairer = Repairer::after(heal(&mut machine, Some(compacts)), options);
+        let repairer = repairer_that_aborts(Some(heal(&mut machine, Some(compacts))), options);
         machine.run_tool(repairer, CopyId(0), &[], &mut 1_000_000).unwrap().unwrap();
         machine.kill(&mut Replay::default());
         let segment = machine.content_of(CopyId(0)).read_file(FIRST).unwrap();

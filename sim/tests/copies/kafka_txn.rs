@@ -6,10 +6,10 @@ use super::{config, machine, set, started};
 use crate::kafka_client::{at, only_partition, request};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer, READ_COMMITTED};
 use crate::kafka_txn_keep::{letters, shown};
-use plimsoll_core::config::Config;
-use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::{ConnectionId, CopyId};
-use plimsoll_core::recovery::repair::{Healer, Repair};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::damage::repair::{Healer, Repair};
+use plimsoll_core::engine::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Ended, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 use plimsoll_sim::kafka::compression::LZ4;
@@ -368,7 +368,7 @@ fn p24_a_repair_decides_the_transactions_of_a_topic_that_it_took_from_a_stale_co
     wait_ms(&mut machine, 40_000);
     lose(&mut machine, &["topics/c"]);
     // The first attempt ends when the topic is fetched. No broker may abort its transactions then.
-    let healer = Healer::new(vec!["stale".into()], None, true, [1; 16]);
+    let healer = Healer::new(vec!["stale".into()], None, true, [1; 16], Some(false));
     machine.run_tool(healer, PRIMARY, &[CopyId(1)], &mut 1_000_000).unwrap().unwrap();
     machine.lose_power(&mut Seeded::new(1, 0));
     assert!(machine.content_of(PRIMARY).read_file("repairing").is_some());

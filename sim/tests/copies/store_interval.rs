@@ -1,18 +1,18 @@
 //! `--store-interval` trades the delay of `REPLICATED` for fewer uploads.
 
 use super::{config, started_with_store};
-use plimsoll_core::config::ConfigV2;
-use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_sim::copies::{Ended, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 
 const MS: u64 = 1_000_000;
 
 fn serving(interval_ms: u64) -> (Machine, ConnectionId) {
-    let (mut config, options) = (ConfigV2::from(config()), Options::new(&POSIX));
+    let (mut config, options) = (Config::from(config()), Options::new(&POSIX));
     (config.store_interval_ms, config.segment_bytes) = (interval_ms, 1 << 30);
-    let mut machine = Machine::with_config_v2(config, Needed::Majority, 1, &options).with_lowered_levels();
+    let mut machine = Machine::new(config, Needed::Majority, 1, &options).with_lowered_levels();
     machine.store = Some(Reach::new(&Store::new(&options), Seeded::new(0, 0)));
     let client = started_with_store(&mut machine);
     machine.run_until(|machine| machine.runnable().is_empty());

@@ -2,7 +2,7 @@
 
 use plimsoll_core::planted::Planted;
 use plimsoll_sim::single_fault::{self, Case};
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 
 /// Each bug, with a case that shows it.
 pub(crate) const CASES: &[(Planted, &str)] = &[

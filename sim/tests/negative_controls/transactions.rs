@@ -4,7 +4,7 @@ use plimsoll_core::planted::Planted;
 use plimsoll_sim::batch;
 use plimsoll_sim::mutant::Mutant;
 use plimsoll_sim::tape::Tape;
-use plimsoll_sim::world::Verdict;
+use plimsoll_sim::verdict::Verdict;
 
 /// The first step of a producer gets its id, and each later one sends a batch.
 const INIT: &str = "incident: a producer goes on";

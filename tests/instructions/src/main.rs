@@ -9,11 +9,10 @@ mod files;
 
 use bytes::Bytes;
 use files::Files;
-use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{self, ConnectionId, Effect, ReplyPart};
+use plimsoll_core::engine::effect::{self, ConnectionId, Effect, EffectId, ReplyPart};
 use plimsoll_core::engine::event::{Event, Now};
 use std::collections::VecDeque;
 use std::process::ExitCode;

@@ -4,7 +4,7 @@
 use crate::device::{self, Failure};
 use crate::script::Interpreter;
 use plimsoll::server::disk::Disk;
-use plimsoll_core::effect::{Effect, EffectId};
+use plimsoll_core::engine::effect::{Effect, EffectId};
 use plimsoll_sim::disk::Tree;
 use rustix::fs::{Mode, OFlags};
 use std::io::{BufRead, BufReader, Write};
@@ -110,11 +110,11 @@ fn carry_out(
     effect: Effect,
     wakes: &std::sync::mpsc::Receiver<()>,
 ) -> Result<(), String> {
-    disk.submit(id, effect);
+    disk.enqueue(id, effect);
     loop {
         disk.collect();
         disk.run_deferred();
-        if let Some((_, result)) = disk.next_completion() {
+        if let Some((_, result)) = disk.take_completion() {
             return result.map(|_| ()).map_err(|e| e.to_string());
         }
         if disk.fall_asleep() {

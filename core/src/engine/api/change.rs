@@ -14,7 +14,7 @@
 //!
 //! [`Client::tells_of_change`]: super::script::Client::tells_of_change
 
-use crate::engine::error::{Code, ErrorKind, RequestError};
+use crate::engine::error::{Code, RequestError};
 use alloc::vec::Vec;
 
 /// What a client gets in place of the reply to a change that is not replicated in time.
@@ -30,7 +30,7 @@ pub(crate) const NOT_REPLICATED: &str = "the request has taken effect on the pri
                                          takeover or a lost disk can undo it; repeat it when the copies are back";
 
 pub(crate) fn not_replicated() -> RequestError {
-    RequestError::new(ErrorKind::NotReplicated, NOT_REPLICATED)
+    RequestError::new(Code::NotReplicated, NOT_REPLICATED)
 }
 
 /// Whether a client can take this error to mean that its change is done. Other errors promise nothing, and don't wait.

@@ -25,8 +25,7 @@ pub(crate) use change::{UnreplicatedReply, may_mean_done, not_replicated};
 pub(crate) use data::arguments::name_of;
 pub use data::arguments::{Awaited, Claim, OperationId, ReadFrom, SeekTo, WaitingKind};
 pub(crate) use data::jobs::{
-    ConsumerReport, DeadLetterIds, DoneJob, JobCounts, JobFailure, JobInQueue, JobStage, JobState, JobStep, PendingJob,
-    QueueLimit, QueueReport, RunTime, SearchResult,
+    DeadLetterIds, DoneJob, JobFailure, JobInQueue, JobStage, JobState, JobStep, SearchResult,
 };
 pub(crate) use data::kafka_groups::{
     AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,
@@ -43,8 +42,8 @@ pub(crate) use data::modern_groups::{
 };
 pub(crate) use data::schedules::{ScheduleFilter, ScheduleView};
 pub use data::status::{
-    ConsumerStatus, GroupStatus, Hello, PendingState, PendingStatus, QueueStatus, ScrubStatus, TopicStatus,
-    WaitingState,
+    ConsumerStatus, GroupStatus, Hello, JobCounts, PendingState, PendingStatus, QueueLimit, QueueStatus, RunTime,
+    ScrubStatus, TopicStatus, WaitingState,
 };
 pub(crate) use data::topics::{
     LogContents, LogDescription, LogOffsets, NewQueue, PartitionLabel, PartitionList, PartitionName, QueueContents,
@@ -60,7 +59,7 @@ pub(crate) use queries::{PARTITION_METADATA_BYTES, ResultSize};
 pub(crate) use reply::Reply;
 pub(crate) use request::{
     AsConsumer, BrokerCommand, Command, ConfigCommand, FanOut, GroupCommand, JobsCommand, KafkaGroupCommand,
-    KafkaTopicCommand, LogCommand, PartRole, PartitionCommand, QueueCommand, Request, ScheduleCommand, SessionCommand,
-    ShareCommand, TopicCommand, Transaction, TransactionCommand, TransactionPart, command,
+    KafkaTopicCommand, LogCommand, PartitionCommand, QueueCommand, Request, ScheduleCommand, SessionCommand,
+    ShareCommand, TopicCommand, Transaction, TransactionCommand, command,
 };
 pub(crate) use watch::{Watch, WatchList, Watcher};

@@ -22,6 +22,8 @@ pub struct Publish {
     pub level: Level,
     /// The producer id and the sequence. They identify a repeated publish (P16).
     pub id: Option<(u64, u32)>,
+    /// Which partition of a topic with priorities takes it. 0 also once `topic` names that partition.
+    pub priority: u32,
     /// The message or the batch.
     pub content: Content,
 }
@@ -81,14 +83,6 @@ impl Content {
         let mut single = Batch::with_capacity(Batch::MESSAGE_BYTES + head.bytes() + value.len());
         single.push(&head, value.len(), |out| out.extend_from_slice(value));
         Content::Single(single)
-    }
-
-    /// The content that the same request had before the texts of ids were kept.
-    pub(crate) fn without_id_text(self, id: Option<(u64, u32)>) -> Content {
-        let Content::Single(single) = &self else { return self };
-        let Some(message) = single.messages().next().filter(|_| single.has_id_text()) else { return self };
-        let value = Body::from(bytes::Bytes::copy_from_slice(message.value));
-        Content::message(Attributes::of(&message), &message.nulls(), value, id)
     }
 
     /// When its last message is due.

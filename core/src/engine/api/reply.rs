@@ -5,9 +5,9 @@
 
 use crate::engine::acl::UserRegistry;
 use crate::engine::api::{
-    AppendResult, Cluster, ConsumerReport, DoneJob, FoundOffset, GroupCommits, GroupReport, GroupStatus, GroupView,
+    AppendResult, Cluster, ConsumerStatus, DoneJob, FoundOffset, GroupCommits, GroupReport, GroupStatus, GroupView,
     HeartbeatResult, Hello, JobInQueue, JobStep, Level, LogContents, LogDescription, Messages, PartitionList,
-    PartitionName, PendingJob, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope,
+    PartitionName, PendingStatus, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueScope, QueueStatus,
     ScheduleView, ScrubStatus, SearchResult, SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus,
     TransactionPage, TransactionView, WaitingState,
 };
@@ -229,13 +229,13 @@ pub(crate) enum Reply {
         count: u64,
     },
     /// `QUEUE …` lines.
-    Queues(Vec<QueueReport>),
+    Queues(Vec<QueueStatus>),
     /// `PENDING …` lines.
-    Pending(Vec<PendingJob>),
+    Pending(Vec<PendingStatus>),
     /// `WAITING …` lines, each with an offset.
     Waiting(Vec<(u64, WaitingState)>),
     /// `CONSUMER …` lines.
-    Consumers(Vec<ConsumerReport>),
+    Consumers(Vec<ConsumerStatus>),
     Reassigned(Vec<u64>),
     Holding(Rc<OrderedSet<u64>>),
     Member {

@@ -8,7 +8,6 @@ use crate::engine::effect::ConnectionId;
 use alloc::rc::{Rc, Weak};
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
-use core::panic::RefUnwindSafe;
 
 /// Collects the keys of the watches that have fired.
 #[derive(Clone, Debug, Default)]
@@ -104,10 +103,6 @@ impl WatchList {
     }
 }
 
-// Commands have watches, and `Request` is released as `Eq` and unwind-safe. No user's request can have one.
-impl RefUnwindSafe for WatcherState {}
-impl RefUnwindSafe for WatchState {}
-
 impl PartialEq for Watcher {
     fn eq(&self, other: &Watcher) -> bool {
         Rc::ptr_eq(&self.0, &other.0)
@@ -127,8 +122,6 @@ impl Eq for Watch {}
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::api::Request;
-    use core::panic::UnwindSafe;
 
     #[test]
     fn each_watch_that_is_left_fires_once_and_its_connection_is_woken_once() {
@@ -147,9 +140,4 @@ mod tests {
         fired.sort_unstable();
         assert_eq!((&fired[..], &woken[..]), (&[1, 4, 7][..], &[ConnectionId(7)][..]));
     }
-
-    const _: fn() = {
-        fn is_unwind_safe<T: UnwindSafe + RefUnwindSafe>() {}
-        is_unwind_safe::<Request>
-    };
 }

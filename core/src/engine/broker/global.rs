@@ -9,8 +9,7 @@ use crate::engine::api::{
 use crate::engine::budget::meter;
 use crate::engine::coordinator::NotDone;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::format::layout;
-use crate::engine::format::names;
+use crate::engine::format::{layout, names};
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::defaults;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, ReplyAt, Wait, WakeCondition};

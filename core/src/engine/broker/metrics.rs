@@ -4,7 +4,7 @@
 //! the same rows ([`SCOPES`]).
 
 use super::schedules::{DelayedSchedule, ScheduleMetrics};
-use crate::engine::api::{GroupStatus, JobCounts, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
+use crate::engine::api::{GroupStatus, LEVELS, Level, QueueStatus, ScrubStatus, TopicStatus};
 use crate::engine::config::ProcessSetup;
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
@@ -70,7 +70,7 @@ pub struct Scope {
     pub metrics: fn() -> Vec<Metric>,
 }
 
-/// All kinds of things that are measured. Add new ones at the end: the first nine are released in this order.
+/// All kinds of things that are measured.
 pub const SCOPES: &[Scope] = &[
     BROKER_SCOPE,
     SCRUB_SCOPE,
@@ -453,10 +453,6 @@ static GROUP: [MetricRow<(GroupStatus, bool)>; 5] = [
 
 struct OfQueue {
     status: QueueStatus,
-    dead_letters: u64,
-    longest_ms: u64,
-    slow: u64,
-    details: JobCounts,
     holds_retention: bool,
     held_back: u64,
 }
@@ -476,7 +472,7 @@ static QUEUE: [MetricRow<OfQueue>; 23] = [
     row("dying_messages", Gauge, "Messages that are being moved to the dead letters", |of| number(of.status.dying)),
     row("damaged_messages", Gauge, "Messages that can't be read and are set aside", |of| number(of.status.damaged)),
     row("dead_letters_total", Counter, "Messages that became dead letters since the queue was created", |of| {
-        number(of.dead_letters)
+        number(of.status.dead_letters)
     }),
     row("waiting_consumers", Gauge, "Consumers that wait for a message", |of| number(of.status.waiting)),
     row("paused", Gauge, "1 if the queue is paused, else 0", |of| number(of.status.paused)),
@@ -489,19 +485,23 @@ static QUEUE: [MetricRow<OfQueue>; 23] = [
         number(of.held_back)
     }),
     row("longest_running_seconds", Gauge, "How long the oldest running job has run", |of| {
-        Value::Number(Decimal::ns(of.longest_ms.saturating_mul(1_000_000)))
+        Value::Number(Decimal::ns(of.status.longest_ms.saturating_mul(1_000_000)))
     }),
-    row("slow_messages", Gauge, "Jobs that have run far longer than the others", |of| number(of.slow)),
-    row("done_messages_total", Counter, "Jobs that were confirmed since the start", |of| number(of.details.done)),
+    row("slow_messages", Gauge, "Jobs that have run far longer than the others", |of| number(of.status.slow)),
+    row("done_messages_total", Counter, "Jobs that were confirmed since the start", |of| {
+        number(of.status.details.done)
+    }),
     row("failing_messages", Gauge, "Jobs that have failed ten times or more, and are still retried", |of| {
-        number(of.details.failing)
+        number(of.status.details.failing)
     }),
     row("hung_messages", Gauge, "Runs that go on after their timeout or the loss of their lease", |of| {
-        number(of.details.hung)
+        number(of.status.details.hung)
     }),
-    row("stuck_workers", Gauge, "Workers whose slots are all held by such runs", |of| number(of.details.stuck_workers)),
+    row("stuck_workers", Gauge, "Workers whose slots are all held by such runs", |of| {
+        number(of.status.details.stuck_workers)
+    }),
     row("limited", Gauge, "Ready jobs wait for a limit of the queue. 0: none. 1: concurrency. 2: rate", |of| {
-        number(of.details.limited_by.map_or(0, |limit| limit as u8))
+        number(of.status.details.limited_by.map_or(0, |limit| limit as u8))
     }),
 ];
 
@@ -599,7 +599,7 @@ impl MetricCollector {
             self.add(&GROUP_SCOPE, &[name, &unescape(&group.0.group)], &GROUP, &group);
         }
         let first_spared = log.first_spared_job();
-        for QueueReport { status, dead_letters, longest_ms, slow, details } in queues {
+        for status in queues {
             let holds_retention = log.is_retention_held_at(status.confirmed)
                 || first_spared.is_some_and(|first| status.confirmed <= first);
             if let Some(priority) = partition.priority() {
@@ -607,7 +607,7 @@ impl MetricCollector {
                 self.add(&PRIORITY_SCOPE, &labels, &PRIORITY, &status.ready);
             }
             let held_back = partition.log().held_back(Offset(status.next));
-            let queue = OfQueue { status, dead_letters, longest_ms, slow, details, holds_retention, held_back };
+            let queue = OfQueue { status, holds_retention, held_back };
             self.add(&QUEUE_SCOPE, &[name, &unescape(&queue.status.group)], &QUEUE, &queue);
         }
     }

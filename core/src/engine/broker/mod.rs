@@ -310,11 +310,6 @@ impl Broker {
         }
     }
 
-    /// For backends that were written for a release. None of those has waited for the completion of a `CloseFile`.
-    pub(crate) fn allow_silent_closes(&self) {
-        self.cx.io.allow_silent_closes();
-    }
-
     /// Handles one event and emits the effects that follow from it.
     pub fn handle(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
         if self.may_concern_proxy(&event) {

@@ -146,7 +146,7 @@ pub(super) fn resolve_parts(
     transaction: &Transaction,
 ) -> Result<Option<Transaction>, RequestError> {
     let is_plain = |part: &Request| !matches!(part, Request::At { .. }) && index_of(partitions, part).is_none();
-    let has_priority = transaction.parts.iter().any(|part| matches!(part, Request::Prioritized { .. }));
+    let has_priority = transaction.publishes().any(|publish| publish.priority > 0);
     if !has_priority && (!op.knows_partitions || transaction.parts.iter().all(is_plain)) {
         return Ok(None);
     }
@@ -163,25 +163,19 @@ pub(super) fn resolve_parts(
 }
 
 fn resolve_part(partitions: &mut Partitions, part: &Request) -> Result<Request, RequestError> {
-    if let Request::At { indexes, request } = part {
-        return at_positions(partitions, indexes, request);
-    }
-    match part.as_publish() {
-        Some((publish, priority)) => in_its_partition(partitions, publish, priority).map(Request::Publish),
-        None => Ok(part.clone()),
+    match part {
+        Request::At { indexes, request } => at_positions(partitions, indexes, request),
+        Request::Publish(publish) => in_its_partition(partitions, publish).map(Request::Publish),
+        _ => Ok(part.clone()),
     }
 }
 
 /// The publish with the name of the log that takes it.
-pub(super) fn in_its_partition(
-    partitions: &mut Partitions,
-    publish: &Publish,
-    priority: u32,
-) -> Result<Publish, RequestError> {
-    let (name, mut resolved) = (name_of(&publish.topic), publish.clone());
-    partitions.check_priority(name, priority)?;
+pub(super) fn in_its_partition(partitions: &mut Partitions, publish: &Publish) -> Result<Publish, RequestError> {
+    let (name, mut resolved) = (name_of(&publish.topic), Publish { priority: 0, ..publish.clone() });
+    partitions.check_priority(name, publish.priority)?;
     if let Some(count) = partitions.count_if_several(name) {
-        resolved.topic = Some(partitions.choose(name, count, priority, publish)?.into());
+        resolved.topic = Some(partitions.choose(name, count, publish.priority, publish)?.into());
     }
     Ok(resolved)
 }

@@ -13,8 +13,7 @@ use crate::engine::api::{
 use crate::engine::commit_log::NotBegun;
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
-use crate::engine::effect::ConnectionId;
-use crate::engine::effect::FieldValue;
+use crate::engine::effect::{ConnectionId, FieldValue};
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::format::producers::is_of_text;
 use crate::engine::format::schedule::ScheduleKey;
@@ -52,7 +51,7 @@ impl Broker {
             {
                 instead
             }
-            (Ok(()), Request::Publish(publish)) => self.publish(op, publish),
+            (Ok(()), Request::Publish(publish)) if publish.priority == 0 => self.publish(op, publish),
             (Ok(()), Request::As { consumer, request }) => {
                 self.sessions.consume_as(op.id.connection, consumer);
                 return self.run(op, request);
@@ -106,9 +105,9 @@ impl Broker {
         check_limits(&self.cx, request)?;
         let Broker { cx, sessions, partitions, catalogue, coordinator, .. } = self;
         match request {
-            Request::Publish(_) | Request::As { .. } => unreachable!("`run` has a shorter way for it"),
-            Request::Prioritized { priority, publish } => {
-                let publish = partitioned::in_its_partition(partitions, publish, *priority)?;
+            Request::As { .. } => unreachable!("`run` has a shorter way for it"),
+            Request::Publish(publish) => {
+                let publish = partitioned::in_its_partition(partitions, publish)?;
                 self.publish(op, &publish)
             }
             Request::Transaction(transaction) => self.transact(op, transaction),
@@ -316,7 +315,7 @@ impl Broker {
                 if op.is_for_streams {
                     return Err(several(name, count));
                 }
-                let chosen = partitions.choose(name, count, 0, publish)?;
+                let chosen = partitions.choose(name, count, publish.priority, publish)?;
                 partitions.find(&chosen)?
             } else {
                 let settings = initial_settings(cx, op);

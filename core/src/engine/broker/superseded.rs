@@ -57,7 +57,7 @@ fn reads(request: &Request) -> bool {
 
 /// Whether its reply says that something is stored, which the return to the pair would undo.
 fn stores(request: &Request) -> bool {
-    let publishes = matches!(request, Request::Publish(_) | Request::Prioritized { .. } | Request::Transaction(_));
+    let publishes = matches!(request, Request::Publish(_) | Request::Transaction(_));
     let confirms = matches!(request, Request::Queue { command: QueueCommand::Confirm { .. }, .. });
     publishes || confirms || request.is_change() || request.is_creation() || matches!(request, Request::Schedule { .. })
 }

@@ -38,7 +38,7 @@ impl ParkedOperation {
         match self.causes[..] {
             [WakeCondition::Replicated(_)] => true,
             [WakeCondition::Copies] => {
-                matches!(*self.request, Request::Publish(_) | Request::Prioritized { .. } | Request::Transaction(_))
+                matches!(*self.request, Request::Publish(_) | Request::Transaction(_))
             }
             _ => false,
         }

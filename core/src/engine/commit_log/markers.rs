@@ -54,7 +54,8 @@ impl CommitLog {
         let Some(own) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
             return Err(NoRecord::Wait(WakeCondition::CommitLog));
         };
-        let outcome = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(outcome) };
+        let outcome =
+            Publish { topic: None, level: Level::Durable, id: None, priority: 0, content: Content::Batch(outcome) };
         let outcome_bytes = frame_bytes(&outcome);
         let admission = coordinator.make_room_for_parts(BROKER, 1, outcome_bytes);
         let mut room = check_room(cx, coordinator, admission);

@@ -72,7 +72,7 @@ impl CommitLog {
         transaction: &Transaction,
     ) -> Result<Outcome, NotBegun> {
         for (index, part) in transaction.parts.iter().enumerate() {
-            if let Some((publish, _)) = part.as_publish()
+            if let Request::Publish(publish) = part
                 && let Some(id) = publish.id.filter(|id| is_of_text(*id))
                 && let Some(target) = partitions.named(name_of(&publish.topic)).map(|partition| partition.id())
             {

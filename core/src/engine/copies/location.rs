@@ -17,7 +17,6 @@ use alloc::vec::Vec;
 
 /// Where a directory or the store is.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Location {
     /// An absolute path, or the URL of the store.
     pub address: String,

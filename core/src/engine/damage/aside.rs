@@ -63,7 +63,6 @@ impl DamagedFolder {
 
 /// A file that was healed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct HealedFile {
     /// The file's path in the data directory.
     pub file: String,

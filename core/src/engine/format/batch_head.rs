@@ -67,7 +67,6 @@ pub(crate) mod flag {
 
 /// What is known of a batch without unpacking it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct BatchHead {
     /// How many records it has. After compaction that can be fewer than its frame has offsets.
     pub count: u32,

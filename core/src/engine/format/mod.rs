@@ -9,10 +9,7 @@ pub mod backlog;
 mod batch_head;
 pub(crate) mod cancellations;
 pub mod commit_record;
-pub(crate) mod kafka_fields;
-pub mod search;
-// Only the facade offers it: cargo-semver-checks calls a trait sealed if that also has a hidden path.
-pub(crate) mod compression;
+pub mod compression;
 pub(crate) mod consumer_group;
 pub mod copies_file;
 pub(crate) mod deleted_streams;
@@ -28,6 +25,7 @@ pub(crate) mod group_record;
 pub(crate) mod history;
 pub mod job;
 pub mod journal;
+pub(crate) mod kafka_fields;
 pub(crate) mod kafka_record;
 pub mod kept_lease;
 pub mod kind;
@@ -48,6 +46,8 @@ pub mod queue_state;
 pub mod record_batch;
 pub mod relay;
 pub mod scan;
+pub(crate) mod schedule;
+pub mod search;
 pub mod set_aside;
 pub mod sidecar;
 pub(crate) mod staged_list;
@@ -77,4 +77,3 @@ pub fn restored_format(file: &[u8]) -> Option<alloc::string::String> {
     let features = features::FrameFeatures::listed_in(file);
     Some(topic_file::add_features(topic_file::render_format_with_history(), features))
 }
-pub(crate) mod schedule;

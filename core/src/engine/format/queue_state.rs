@@ -22,7 +22,6 @@ pub(crate) const PAGE_ENTRIES: u64 = 4096;
 
 /// The content of a frame that is no [`journal::Operation`].
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Extension<'a> {
     /// A checkpoint that leaves the backlog as it is. Any other one empties it.
     Continued {

@@ -24,7 +24,6 @@ const _: () = assert!(
 
 /// The content of a frame of the kind [`Kind::RecordBatch`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct RecordBatch<'a> {
     /// Its head.
     pub head: BatchHead,

@@ -98,7 +98,7 @@ pub struct TopicToml {
     /// For a work queue: its settings.
     pub queue: QueueSettings,
     /// `None`: its topic has one partition, or an earlier version has written the file.
-    pub(crate) partition: Option<PartitionOf>,
+    pub partition: Option<PartitionOf>,
     /// For a work queue that was created in all partitions at once: where it begins in each, without the last zeros.
     /// If a crash has left a partition without it, its next use finishes the creation.
     pub(crate) topic_begins: Option<Arc<[u64]>>,
@@ -129,7 +129,7 @@ impl DeletedQueues {
 
 /// Which partition of which topic a log is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct PartitionOf {
+pub struct PartitionOf {
     pub(crate) topic_id: LogId,
     pub(crate) index: u32,
 }
@@ -186,7 +186,7 @@ impl TopicToml {
     }
 
     /// The text of the file.
-    pub(crate) fn render(&self) -> String {
+    pub fn render(&self) -> String {
         let log_id = u128::from_be_bytes(self.log_id);
         let created_ms = self.created_ms;
         let mut text = format!("log_id = \"{log_id:032x}\"\ncreated_ms = {created_ms}\n");

@@ -18,7 +18,6 @@ pub(crate) const MARKER_BYTES: u64 = (OVERHEAD_BYTES + batch_head::HEAD_BYTES_MA
 
 /// Identifies one transaction in all logs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub struct TransactionKey {
     /// Kafka's id of its producer.
     pub producer_id: i64,
@@ -28,7 +27,6 @@ pub struct TransactionKey {
 
 /// The end of a transaction in one log. Its frame takes one offset, and is no message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Marker {
     /// The transaction that it ends.
     pub transaction: TransactionKey,
@@ -42,7 +40,6 @@ pub struct Marker {
 
 /// What a frame is to a reader of committed messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Fate {
     /// It is of no transaction, or of a committed one.
     Committed,

@@ -16,7 +16,6 @@ pub(crate) const ABORTED_BYTES: u64 = 16 + 8 + 8;
 
 /// A transaction that has records in a log, and no marker.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct OpenTransaction {
     /// Which one it is.
     pub transaction: TransactionKey,
@@ -71,7 +70,6 @@ impl TransactionIndex {
     /// Takes note of the log's next frame. `segment`: the base offset of its segment. A frame that was noted before is
     /// ignored.
     #[inline]
-    #[doc(hidden)]
     pub fn add_frame(&mut self, segment: u64, frame: &Frame<'_>) {
         if frame.is_transactional() && frame.offset >= self.end {
             self.note_transactional(segment, frame);
@@ -148,7 +146,6 @@ impl TransactionIndex {
 
     /// What a stored frame is to a reader of committed messages. Records that were not noted yet are open.
     #[inline]
-    #[doc(hidden)]
     pub fn fate_of(&self, frame: &Frame<'_>) -> Fate {
         if frame.is_transactional() { self.fate_of_transactional(frame) } else { Fate::Committed }
     }

@@ -148,8 +148,6 @@ struct IoState {
     meter: Meter,
     threshold_divisor: u64,
     decoders: Decoders,
-    /// The backend may never complete a `CloseFile`.
-    has_silent_closes: bool,
     /// See [`Io::known_format`].
     format: Option<Bytes>,
     /// The closes in the data directory that have not completed, and for which nobody waits.
@@ -280,14 +278,6 @@ impl Io {
     /// The decoders for compressed batches.
     pub(crate) fn decoders(&self) -> Decoders {
         self.shared.borrow().decoders
-    }
-
-    pub(crate) fn allow_silent_closes(&self) {
-        self.shared.borrow_mut().has_silent_closes = true;
-    }
-
-    pub(crate) fn has_silent_closes(&self) -> bool {
-        self.shared.borrow().has_silent_closes
     }
 
     pub(crate) fn set_decoders(&self, decoders: Decoders) {
@@ -612,11 +602,7 @@ impl Io {
         let id = EffectId(shared.next_effect);
         let is_on_disk = matches!(effect, Effect::CloseFile { .. });
         // A tool is never told that a close has ended, so it must not wait for one.
-        if is_on_disk
-            && self.copy.is_none()
-            && !shared.has_silent_closes
-            && self.owner != EffectOwner::Task(TaskId::ONLY)
-        {
+        if is_on_disk && self.copy.is_none() && self.owner != EffectOwner::Task(TaskId::ONLY) {
             shared.closes.insert(id);
         }
         shared.outbox.push((id, if is_on_disk { self.addressed(effect) } else { effect }));

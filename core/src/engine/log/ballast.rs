@@ -142,9 +142,6 @@ async fn open(io: &Io, path: &str) -> Result<(FileId, u64), StorageError> {
 
 /// The removal of a file frees no space while it is open.
 async fn close(io: &Io, file: FileId) {
-    if io.has_silent_closes() {
-        return io.close(file);
-    }
     let _ = io.call(Effect::CloseFile { file }).await;
 }
 

@@ -13,8 +13,7 @@
 use crate::engine::budget::account::{Account, Reservation};
 use crate::engine::config::Config;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::format::layout;
-use crate::engine::format::sidecar;
+use crate::engine::format::{layout, sidecar};
 use crate::engine::log::{Log, LogHandle};
 use alloc::format;
 

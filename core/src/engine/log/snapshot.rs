@@ -8,13 +8,12 @@
 
 use crate::engine::effect::{Effect, FileId, IoError, IoErrorKind};
 use crate::engine::format::frame::{LogId, Salt};
-use crate::engine::format::layout;
 use crate::engine::format::offset_file::encode_offset;
-use crate::engine::format::producers;
 use crate::engine::format::scan::{Scan, Step};
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::watermark::{self, Slot};
+use crate::engine::format::{layout, producers};
 use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::LogHandle;

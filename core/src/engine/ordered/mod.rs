@@ -1,4 +1,4 @@
-//! The engine's ordered map and set, which stand in for `BTreeMap` and `BTreeSet`.
+//! The core's ordered map and set, which stand in for `BTreeMap` and `BTreeSet`.
 //!
 //! The engine has hundreds of types of entries, and the compiler optimizes the code of a map once for each. For B-trees
 //! that was a quarter of the core's machine code. These collections are sorted lists of short sorted lists (*chunks*),

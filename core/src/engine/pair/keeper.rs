@@ -4,10 +4,9 @@
 //! predecessor's file the next start holds the same values again, and with an older one of its own it holds no fewer.
 
 use super::agreement::Agreement;
-use super::compared;
 use super::link::Link;
 use super::message::LinkMessage;
-use super::protection;
+use super::{compared, protection};
 use crate::engine::api::{Level, OperationId};
 use crate::engine::config::Config;
 use crate::engine::context::Context;

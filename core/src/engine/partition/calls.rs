@@ -63,7 +63,8 @@ impl Partition {
         batch: Batch,
         mark: &mut Option<LastBatchId>,
     ) -> Result<bool, RequestError> {
-        let publish = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(batch) };
+        let publish =
+            Publish { topic: None, level: Level::Durable, id: None, priority: 0, content: Content::Batch(batch) };
         let log = self.log();
         let admission = log.admit(Sender::Patient(BROKER), mark, &publish);
         cx.pump_soon(log.key());

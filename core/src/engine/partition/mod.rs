@@ -72,7 +72,7 @@ pub(crate) use topic::{no_topic, several};
 pub(crate) use upkeep::PackCandidate;
 
 use crate::engine::api::{
-    Awaited, GroupStatus, Level, LogContents, LogOffsets, OperationId, Publish, QueueReport, ReadFrom, TopicStatus,
+    Awaited, GroupStatus, Level, LogContents, LogOffsets, OperationId, Publish, QueueStatus, ReadFrom, TopicStatus,
     WatchList,
 };
 use crate::engine::budget::account::Reservation;
@@ -544,8 +544,8 @@ impl Partition {
         groups
     }
 
-    pub(crate) fn queue_status(&self, cx: &Context) -> impl Iterator<Item = QueueReport> {
-        self.queues.by_name().map(|queue| queue.report(cx, &self.topic))
+    pub(crate) fn queue_status(&self, cx: &Context) -> impl Iterator<Item = QueueStatus> {
+        self.queues.by_name().map(|queue| queue.detailed_status(cx, &self.topic))
     }
 
     /// See the command `CountContents`.

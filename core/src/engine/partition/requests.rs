@@ -6,7 +6,7 @@ use super::queue::{self, ClaimRequest, Queue, ReserveRequest};
 use super::queues::{QueueCreation, no_queue};
 use super::settings::{self, Alteration};
 use super::topic::PartitionState;
-use crate::engine::api::{GroupCommand, JobCounts, LogCommand, QueueCommand, QueueReport, Reply, Request, SeekTo};
+use crate::engine::api::{GroupCommand, JobCounts, LogCommand, QueueCommand, QueueStatus, Reply, Request, SeekTo};
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
@@ -55,11 +55,11 @@ impl Partition {
                 done(Reply::Queues(self.queue_status(cx).collect()))
             }
             LogCommand::Queues if op.caller.usage().wants_run_times => {
-                let timed = |report| QueueReport { details: JobCounts::default(), ..report };
+                let timed = |status| QueueStatus { details: JobCounts::default(), ..status };
                 done(Reply::Queues(self.queue_status(cx).map(timed).collect()))
             }
             LogCommand::Queues => {
-                let plain = |queue: &Queue| QueueReport { status: queue.status(cx, &self.topic), ..Default::default() };
+                let plain = |queue: &Queue| queue.status(cx, &self.topic);
                 done(Reply::Queues(self.queues.by_name().map(plain).collect()))
             }
             LogCommand::Find { time_ms } => Ok(self.reads.find(cx, &self.topic, op, time_ms)),

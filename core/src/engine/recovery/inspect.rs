@@ -48,9 +48,8 @@ use crate::engine::format::{layout, names, offset_file};
 use crate::engine::io::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
 use crate::engine::io::{Io, side_by_side};
 use crate::engine::log::dedup::{Dedup, Window};
-use crate::engine::log::defaults;
-use crate::engine::log::forget;
 use crate::engine::log::index::Index;
+use crate::engine::log::{defaults, forget};
 use crate::engine::recovery::read_topics::ReadTopics;
 use crate::engine::recovery::redo::{PendingRedo, Redo};
 use crate::engine::recovery::tomls::{settings_among, settings_in_force};
@@ -302,7 +301,6 @@ impl LogInspection {
     }
 
     /// The frames behind its segments that only the commit log has. The next start appends them.
-    #[doc(hidden)]
     pub fn frames_in_commit_log(&self) -> impl Iterator<Item = Frame<'_>> {
         self.pending.behind(self.own_end)
     }

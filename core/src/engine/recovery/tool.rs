@@ -19,15 +19,6 @@ impl<T> Tool<T> {
         Tool { task: Box::pin(task(io.clone())), io, started: false }
     }
 
-    /// The same tool with a converted result.
-    pub(crate) fn map<U: 'static>(self, convert: fn(T) -> U) -> Tool<U>
-    where
-        T: 'static,
-    {
-        let Tool { io, task, started } = self;
-        Tool { io, task: Box::pin(async move { task.await.map(convert) }), started }
-    }
-
     /// Takes an event: first `Start`, then each `Completed`. At the end it returns the result, or a sentence that says
     /// why there is none.
     pub fn handle(&mut self, now: Now, event: Event, effects: &mut dyn Effects) -> Option<Result<T, String>> {

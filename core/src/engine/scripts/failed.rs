@@ -15,7 +15,7 @@ use crate::engine::api::{
     Attributes, Body, Content, Item, Level, LogContents, Messages, PartitionList, PartitionName, PendingStatus,
     Publish, QueueContents, ReadFrom, Reply, Request, SeekTo, TopicRef, WaitingKind, command, name_of,
 };
-use crate::engine::error::{Code, ErrorKind, RequestError};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
 use crate::engine::format::{job, layout, names};
 use crate::engine::ordered::{OrderedMap, OrderedSet};
@@ -392,7 +392,8 @@ impl FailedJobsRequest {
         attributes.headers.push((job::QUEUE.into(), queue.into()));
         let value = Body::from(Bytes::copy_from_slice(letter.value));
         let content = Content::with_id_text(attributes, &nulls, value, letter.producer, letter.id_text());
-        let publish = Publish { topic: self.topic.clone(), level: Level::Accepted, id: letter.producer, content };
+        let publish =
+            Publish { topic: self.topic.clone(), level: Level::Accepted, id: letter.producer, priority: 0, content };
         command::Republish { topic: self.topic.clone(), publish }.into()
     }
 }
@@ -480,7 +481,7 @@ async fn settle(
     let mut retried: OrderedMap<String, OrderedSet<u64>> = OrderedMap::new();
     for Retry { letter, attempts, job } in retries {
         let stored = publish(client, attempts).await;
-        if stored.as_ref().err().is_none_or(|error| error.kind == ErrorKind::NotReplicated) {
+        if stored.as_ref().err().is_none_or(|error| error.is(Code::NotReplicated)) {
             offsets.push(letter);
         }
         if request.is_redrive() {

@@ -2,10 +2,9 @@
 //! [script](super::script).
 
 use super::script::{Client, Script, ScriptOrder};
-use crate::engine::api::Isolation;
 use crate::engine::api::{
     Assignment, Command, Commit, ExpectedLeader, FoundOffset, GroupOffset, GroupReport, GroupState, GroupView,
-    OffsetQuery, SeekTo, TopicPartition, command,
+    Isolation, OffsetQuery, SeekTo, TopicPartition, command,
 };
 use crate::engine::budget::meter;
 use crate::engine::error::{Code, KafkaError, RequestError};

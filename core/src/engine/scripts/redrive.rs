@@ -45,7 +45,13 @@ pub(crate) fn attempts(
         let mut nulls = letter.nulls();
         nulls.headers.retain(|index| usize::from(*index) < attributes.headers.len());
         let content = Content::with_id_text(attributes, &nulls, Body::from(value.clone()), Some(id), letter.id_text());
-        Ok(Request::Publish(Publish { topic: topic.clone(), level: Level::Accepted, id: Some(id), content }))
+        Ok(Request::Publish(Publish {
+            topic: topic.clone(),
+            level: Level::Accepted,
+            id: Some(id),
+            priority: 0,
+            content,
+        }))
     };
     let whole = Attributes { sent_ms: None, ..Attributes::of(letter) };
     let mut original = whole.clone();

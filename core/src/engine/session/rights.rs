@@ -129,7 +129,6 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'
     };
     match request {
         Request::Publish(publish) => for_log(Some(Right::Publish), &publish.topic),
-        Request::Prioritized { publish, .. } => for_log(Some(Right::Publish), &publish.topic),
         Request::Transaction(transaction) => transaction.parts.iter().try_for_each(|part| check(topics, part, grants)),
         Request::At { request, .. } | Request::As { request, .. } => check(topics, request, grants),
         Request::Session { command } => for_all_topics(command.right()),

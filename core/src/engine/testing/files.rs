@@ -2,8 +2,11 @@
 
 use super::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
 use bytes::Bytes;
+use std::borrow::ToOwned;
 use std::collections::BTreeMap;
-use std::{borrow::ToOwned, format, string::String, vec, vec::Vec};
+use std::string::String;
+use std::vec::Vec;
+use std::{format, vec};
 
 /// A directory has no content.
 type Names = BTreeMap<String, Option<usize>>;

@@ -7,6 +7,8 @@ mod features;
 mod kafka;
 pub mod line;
 pub(crate) mod redis;
+#[cfg(test)]
+mod tests;
 
 pub use features::Features;
 pub(crate) use kafka::{count_forwardable, count_responses};
@@ -150,6 +152,7 @@ pub(crate) enum Form {
 
 /// What a codec finds at the front of the input.
 #[derive(Debug)]
+#[cfg_attr(test, derive(PartialEq))]
 pub(crate) enum Next {
     /// The input does not have a complete request yet.
     NeedMore,

@@ -8,13 +8,12 @@ use plimsoll_core::engine::format::topic_file::TopicToml;
 use plimsoll_core::engine::format::watermark::Watermark;
 use plimsoll_core::engine::format::{history_for_backup, layout};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
 use std::io::{self, Read};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fmt, thread};
 
 /// How much is copied between two forces. If a large file were forced at once, a broker on the same disk would have to wait for that.
 const PIECE_BYTES: u64 = 1 << 20;

@@ -1,8 +1,7 @@
 //! Checks the broker that runs in a directory against the list of docs/production.md.
 
-use super::super::backup;
 use super::super::partitions::Owners;
-use super::super::{escape, time};
+use super::super::{backup, escape, time};
 use crate::ages::{number, value};
 use crate::server::connect_as_operator;
 use plimsoll_client::{Client, Error, Measured, Options};

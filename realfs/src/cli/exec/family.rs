@@ -5,9 +5,8 @@
 
 use rustix::process::{Pid, Signal, kill_process, kill_process_group, test_kill_process_group};
 use std::collections::BTreeSet;
-use std::fs;
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 /// How often [`Family::kill`] looks for processes that were started meanwhile, and its pause between two looks.
 const KILL_ROUNDS: u32 = 100;

@@ -1,13 +1,12 @@
 //! `plimsoll queue list`: the work queues of a topic, and their counts.
 
 use super::super::connection::Connection;
-use super::super::escape;
 use super::super::failure::{Failure, complain};
 use super::super::held_back::HeldBack;
 use super::super::partitions::{Owners, ServedLogs, merge_rows};
 use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
-use super::super::{hints, time};
+use super::super::{escape, hints, time};
 use plimsoll_client::{Batch, Client, Delivered, Error, Failed, QueueStatus};
 use plimsoll_core::engine::format::layout;
 use serde_json::{Value, json};

@@ -5,14 +5,11 @@
 
 use super::super::exec::Task;
 use super::super::failure::{Failure, complain, exit_code, messages, output};
-use super::super::first_use;
 use super::super::held_back::HeldBack;
-use super::super::hints;
 use super::super::partitions::ServedLogs;
 use super::super::place::TopicAddress;
 use super::super::seek::seek_to;
-use super::super::stdout;
-use super::super::values;
+use super::super::{first_use, hints, stdout, values};
 use super::ending::{Ending, Verdict};
 use super::executor::{self, Executor};
 use super::terms::{Settings, Terms};

@@ -1,5 +1,5 @@
 use super::*;
-use plimsoll_core::effect::{DirEntry, Effect, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{DirEntry, Effect, IoError, IoErrorKind, Outcome};
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::os::unix::fs::FileExt;
@@ -35,7 +35,7 @@ impl Bench {
 
     fn emit(&mut self, effect: Effect) -> EffectId {
         self.next += 1;
-        self.disk.submit(EffectId(self.next), effect);
+        self.disk.enqueue(EffectId(self.next), effect);
         EffectId(self.next)
     }
 
@@ -44,7 +44,7 @@ impl Bench {
         loop {
             self.disk.collect();
             self.disk.run_deferred();
-            while let Some((id, result)) = self.disk.next_completion() {
+            while let Some((id, result)) = self.disk.take_completion() {
                 assert!(self.completed.insert(id, result).is_none(), "{id:?} completed twice");
                 self.order.push(id);
             }
@@ -184,7 +184,7 @@ fn a_write_does_not_wait_for_a_force_emitted_before_it() {
     let force = bench.emit(Effect::Force { file });
     let after = bench.emit(write(file, 0, b"later"));
     // The write is complete at once, in this thread. The force is still running.
-    assert_eq!(bench.disk.next_completion(), Some((after, Ok(Outcome::Done))));
+    assert_eq!(bench.disk.take_completion(), Some((after, Ok(Outcome::Done))));
     assert!(bench.disk.files[&file].forcing);
     bench.wait(force).unwrap();
     // The force doesn't cover the write.
@@ -361,10 +361,10 @@ fn a_lone_force_runs_in_the_calling_thread_and_covers_what_came_before_it() {
     bench.disk.set_lone(true);
     bench.done(write(file, 0, b"abc"));
     let force = bench.emit(Effect::Force { file });
-    assert_eq!((bench.disk.out, bench.disk.next_completion()), (0, None));
+    assert_eq!((bench.disk.out, bench.disk.take_completion()), (0, None));
     assert!(!bench.disk.fall_asleep());
     bench.disk.run_deferred();
-    assert_eq!(bench.disk.next_completion(), Some((force, Ok(Outcome::Done))));
+    assert_eq!(bench.disk.take_completion(), Some((force, Ok(Outcome::Done))));
     // Two forces at the same time run in two threads.
     let other = bench.create(2, "b");
     let forces = [bench.emit(Effect::Force { file }), bench.emit(Effect::Force { file: other })];
@@ -380,7 +380,7 @@ fn a_range_to_send_outlives_its_file() {
     let file = bench.create(1, "a");
     bench.done(write(file, 0, b"range"));
     bench.done(Effect::Force { file });
-    let fd = bench.disk.descriptor_to_send(file).unwrap();
+    let fd = bench.disk.shared_descriptor(file).unwrap();
     bench.done(Effect::CloseFile { file });
     bench.done(Effect::Remove { path: "a".into() });
     let mut bytes = [0; 5];

@@ -3,7 +3,7 @@
 mod table;
 
 use super::*;
-use plimsoll_core::effect::{DirEntry, Effect, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{DirEntry, Effect, IoError, IoErrorKind, Outcome};
 use table::{describe, new_data, old_data, words};
 
 /// A disk with a process that does one thing after the other.
@@ -610,7 +610,7 @@ fn errors_are_those_of_a_file_system() {
     assert_eq!(read, Outcome::Read(Bytes::from_static(b"\0x")));
     let listed = p.attempt(Effect::List { dir: "".into() }, None).unwrap();
     assert_eq!(listed, Outcome::Listed(vec![DirEntry { name: "d".into(), is_dir: true }]));
-    assert_eq!(p.disk.range(a, 3, 1).unwrap(), Bytes::from_static(b"x"));
+    assert_eq!(p.disk.read_range(a, 3, 1).unwrap(), Bytes::from_static(b"x"));
     let failed = p.attempt(
         Effect::Rename { from: "d".into(), to: "e".into() },
         Some(Fault::Partial { kind: IoErrorKind::Other, bytes: 0 }),

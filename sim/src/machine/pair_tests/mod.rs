@@ -34,7 +34,7 @@ impl Site {
         let (options, mut random) = (Options::new(&POSIX), 0);
         let store = Store::new(&options);
         let machines = configs.map(|config| {
-            let mut machine = Machine::with_config(config, Needed::Majority, 1, &options);
+            let mut machine = Machine::new(config, Needed::Majority, 1, &options);
             random += 1;
             (machine.random, machine.pair) = (random, Some(PairState::new()));
             machine.store = Some(Reach::new(&store, Seeded::new(0, random.into())));

@@ -1,69 +1,9 @@
 //! What has become of jobs, and how long they run.
 
-use super::status::{ConsumerStatus, PendingState, PendingStatus, QueueStatus};
+use super::status::{PendingState, PendingStatus};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-
-/// One work queue. [`QueueStatus`] is closed, because it was released.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct QueueReport {
-    pub(crate) status: QueueStatus,
-    /// How many messages have become dead letters since it was created.
-    pub(crate) dead_letters: u64,
-    /// How long the oldest running job has run.
-    pub(crate) longest_ms: u64,
-    /// The jobs that have run far longer than the others.
-    pub(crate) slow: u64,
-    pub(crate) details: JobCounts,
-}
-
-/// What `ENABLE job-details` adds to a [`QueueReport`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct JobCounts {
-    /// Confirmed since the start.
-    pub(crate) done: u64,
-    /// Jobs that have failed many times, and are still retried.
-    pub(crate) failing: u64,
-    /// Runs that go on without a lease.
-    pub(crate) hung: u64,
-    /// Workers whose slots are all held by such runs.
-    pub(crate) stuck_workers: u64,
-    /// Why jobs that are ready have to wait.
-    pub(crate) limited_by: Option<QueueLimit>,
-}
-
-/// A setting that holds jobs back (P26). The number is that of its metric.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum QueueLimit {
-    Concurrency = 1,
-    Rate = 2,
-}
-
-impl QueueLimit {
-    pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            QueueLimit::Concurrency => "concurrency",
-            QueueLimit::Rate => "rate",
-        }
-    }
-}
-
-/// One line of `CONSUMERS`. [`ConsumerStatus`] is closed, because it was released.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct ConsumerReport {
-    pub(crate) status: ConsumerStatus,
-    /// How many jobs it runs without a lease.
-    pub(crate) hung: u64,
-    /// Such jobs hold every slot of its worker.
-    pub(crate) is_stuck: bool,
-}
-
-impl From<ConsumerStatus> for ConsumerReport {
-    fn from(status: ConsumerStatus) -> ConsumerReport {
-        ConsumerReport { status, hung: 0, is_stuck: false }
-    }
-}
 
 /// A job that was confirmed lately.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -75,22 +15,6 @@ pub(crate) struct DoneJob {
     pub(crate) ran_ms: Option<u32>,
     /// Who had its lease. Empty: nobody.
     pub(crate) worker: Rc<str>,
-}
-
-/// One line of `PENDING`. [`PendingStatus`] is closed, because it was released.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct PendingJob {
-    pub(crate) status: PendingStatus,
-    /// `None`: no consumer has it.
-    pub(crate) run: Option<RunTime>,
-}
-
-/// How long ago a job was delivered. Extending its lease does not change that.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct RunTime {
-    pub(crate) ms: u64,
-    /// That is far longer than the other jobs of its queue take.
-    pub(crate) is_slow: bool,
 }
 
 /// What one work queue knows of an offset, without reading any log.
@@ -116,7 +40,7 @@ pub(crate) enum JobStage {
         behind: Option<u64>,
     },
     Ready,
-    Pending(PendingJob),
+    Pending(PendingStatus),
     /// It was confirmed lately.
     Done(DoneJob),
     /// It is not delivered any more.
@@ -163,7 +87,7 @@ pub(crate) enum JobState {
         behind: Option<u64>,
     },
     Ready,
-    Pending(PendingJob),
+    Pending(PendingStatus),
     /// `None`: the queue has forgotten the details.
     Done(Option<DoneJob>),
     Cancelled,
@@ -204,7 +128,7 @@ impl JobState {
             JobState::Scheduled { .. } => "scheduled",
             JobState::Blocked { .. } => "blocked",
             JobState::Ready => "ready",
-            JobState::Pending(pending) => match pending.status.state {
+            JobState::Pending(pending) => match pending.state {
                 PendingState::Reserved { .. } => "running",
                 PendingState::Ready { due_ms: 0 } => "ready",
                 PendingState::Ready { .. } => "retrying",
@@ -219,7 +143,7 @@ impl JobState {
 
     pub(crate) fn error_bytes(&self) -> usize {
         match self {
-            JobState::Pending(pending) => pending.status.error.as_ref().map_or(0, String::len),
+            JobState::Pending(pending) => pending.error.as_ref().map_or(0, String::len),
             JobState::Failed(failure) => failure.error.as_ref().map_or(0, String::len),
             _ => 0,
         }

@@ -111,6 +111,47 @@ pub struct QueueStatus {
     pub scheduled: u64,
     /// Messages that wait for another one of their key.
     pub blocked: u64,
+    /// How many messages have become dead letters since the queue was created.
+    pub dead_letters: u64,
+    /// How long the oldest running job has run, in milliseconds.
+    pub longest_ms: u64,
+    /// The jobs that have run far longer than the others.
+    pub slow: u64,
+    /// Further counts.
+    pub details: JobCounts,
+}
+
+/// What `ENABLE job-details` adds to a [`QueueStatus`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct JobCounts {
+    /// Confirmed since the start.
+    pub done: u64,
+    /// Jobs that have failed many times, and are still retried.
+    pub failing: u64,
+    /// Runs that go on without a lease.
+    pub hung: u64,
+    /// Workers whose slots are all held by such runs.
+    pub stuck_workers: u64,
+    /// Why jobs that are ready have to wait.
+    pub limited_by: Option<QueueLimit>,
+}
+
+/// A setting that holds jobs back (P26). The number is that of its metric.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum QueueLimit {
+    /// As many jobs run as `concurrency` allows.
+    Concurrency = 1,
+    /// As many jobs have begun in this period as `rate` allows.
+    Rate = 2,
+}
+
+impl QueueLimit {
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            QueueLimit::Concurrency => "concurrency",
+            QueueLimit::Rate => "rate",
+        }
+    }
 }
 
 /// The state of a message that was never delivered, for `WAITING`.
@@ -162,6 +203,17 @@ pub struct PendingStatus {
     pub state: PendingState,
     /// The last reason that a consumer has given for a failure.
     pub error: Option<String>,
+    /// `None`: no consumer has it.
+    pub run: Option<RunTime>,
+}
+
+/// How long ago a job was delivered. Extending its lease does not change that.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct RunTime {
+    /// The time in milliseconds.
+    pub ms: u64,
+    /// That is far longer than the other jobs of its queue take.
+    pub is_slow: bool,
 }
 
 /// Who has reserved messages of a work queue, for `CONSUMERS`.
@@ -180,6 +232,10 @@ pub struct ConsumerStatus {
     pub first: u64,
     /// The highest offset of them.
     pub last: u64,
+    /// How many jobs it runs without a lease.
+    pub hung: u64,
+    /// Such jobs hold every slot of its worker.
+    pub is_stuck: bool,
 }
 
 /// Version and limits, for `HELLO`.

@@ -24,7 +24,7 @@ pub(crate) use queue::{JobsCommand, QueueCommand};
 pub(crate) use schedule::ScheduleCommand;
 pub(crate) use session::SessionCommand;
 pub(crate) use topic::{LogCommand, TopicCommand};
-pub(crate) use transaction::{PartRole, Transaction, TransactionPart};
+pub(crate) use transaction::Transaction;
 
 /// A struct for each row of the tables.
 pub(crate) mod command {
@@ -48,8 +48,6 @@ use alloc::vec::Vec;
 pub(crate) enum Request {
     /// `PUB`, `PUBN`, `PUBB` and `XADD`.
     Publish(Publish),
-    /// A publish with a priority above 0. The released `Publish` can get no field.
-    Prioritized { priority: u32, publish: Box<Publish> },
     /// `TX` and `EXEC`.
     Transaction(Box<Transaction>),
     /// For the client's own connection.
@@ -125,7 +123,7 @@ impl Request {
     /// The nearest verb of the line protocol, for people.
     pub(crate) fn verb(&self) -> &'static str {
         match self {
-            Request::Publish(_) | Request::Prioritized { .. } => "PUB",
+            Request::Publish(_) => "PUB",
             Request::Transaction(_) => "TX",
             Request::Session { command } => command.verb(),
             Request::Broker { command } => command.verb(),
@@ -148,7 +146,7 @@ impl Request {
     /// Whether it is an [administrative change](super::change).
     pub(crate) fn is_change(&self) -> bool {
         match self {
-            Request::Publish(_) | Request::Prioritized { .. } | Request::Transaction(_) => false,
+            Request::Publish(_) | Request::Transaction(_) => false,
             Request::Session { command } => command.is_change(),
             Request::Broker { command } => command.is_change(),
             Request::Topic { command, .. } => command.is_change(),
@@ -187,7 +185,6 @@ impl Request {
             | Request::Queue { topic, .. }
             | Request::Jobs { topic, .. }
             | Request::Schedule { topic, .. } => Some(name_of(topic)),
-            Request::Prioritized { publish, .. } => Some(name_of(&publish.topic)),
             Request::KafkaTopic { topic, .. } | Request::Config { topic, .. } => Some(topic),
             Request::Partition { place, .. } => Some(&place.topic),
             Request::Broker { command: BrokerCommand::Read { from, .. } } => Some(name_of(&from.first()?.0)),
@@ -196,22 +193,9 @@ impl Request {
         }
     }
 
-    /// A publish with its priority.
-    pub(crate) fn publish(publish: Publish, priority: u32) -> Request {
-        match priority {
-            0 => Request::Publish(publish),
-            _ => Request::Prioritized { priority, publish: Box::new(publish) },
-        }
-    }
-
-    /// Reverses [`Request::publish`].
     #[inline]
-    pub(crate) fn as_publish(&self) -> Option<(&Publish, u32)> {
-        match self {
-            Request::Publish(publish) => Some((publish, 0)),
-            Request::Prioritized { priority, publish } => Some((publish, *priority)),
-            _ => None,
-        }
+    pub(crate) fn as_publish(&self) -> Option<&Publish> {
+        if let Request::Publish(publish) = self { Some(publish) } else { None }
     }
 
     /// The escaped name of its ordered group or work queue.
@@ -300,14 +284,13 @@ impl Request {
                 content_bytes(publish) + buffer_bytes
             }
             Request::Publish(publish) => content_bytes(publish),
-            Request::Prioritized { publish, .. } => content_bytes(publish) + buffer_bytes,
             Request::Schedule { command: ScheduleCommand::SetSchedule { definition }, .. } => {
                 definition.message_bytes() as u64
             }
             Request::Transaction(transaction) => {
                 let mut bytes = buffer_bytes + size_of_val(&transaction.parts[..]) as u64;
                 for part in &transaction.parts {
-                    bytes += part.as_publish().map_or_else(|| part.memory(), |(publish, _)| content_bytes(publish));
+                    bytes += part.as_publish().map_or_else(|| part.memory(), content_bytes);
                 }
                 bytes
             }

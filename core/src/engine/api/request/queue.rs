@@ -98,13 +98,9 @@ commands! {
 
     /// Lists the unconfirmed messages that were delivered at least `idle_ms` ago, of one consumer or of all.
     Pending { from: u64, max: u64, idle_ms: u64, consumer: Option<String> }
-        verb "PENDING", needs Observe, returns Vec<PendingStatus> {
-            Reply::Pending(jobs) => jobs.into_iter().map(|job| job.status).collect()
-        };
+        verb "PENDING", needs Observe, returns Vec<PendingStatus> { Reply::Pending(jobs) => jobs };
 
-    Consumers verb "CONSUMERS", needs Observe, returns Vec<ConsumerStatus> {
-        Reply::Consumers(all) => all.into_iter().map(|consumer| consumer.status).collect()
-    };
+    Consumers verb "CONSUMERS", needs Observe, returns Vec<ConsumerStatus> { Reply::Consumers(all) => all };
 
     /// The caller's worker runs this job without a lease, so it must not get it for `for_ms`. `fills_worker`: such jobs
     /// hold all its slots.

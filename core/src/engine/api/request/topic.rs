@@ -58,9 +58,7 @@ commands! {
 
     Groups verb "GROUPS", needs Observe, returns Vec<GroupStatus> { Reply::Groups(groups) => groups };
 
-    Queues verb "QUEUES", needs Observe, returns Vec<QueueStatus> {
-        Reply::Queues(queues) => queues.into_iter().map(|queue| queue.status).collect()
-    };
+    Queues verb "QUEUES", needs Observe, returns Vec<QueueStatus> { Reply::Queues(queues) => queues };
 
     /// Finds the first message at or after a time since 1970.
     Find { time_ms: i64 } verb "FIND", needs Consume, returns u64 { Reply::Found { offset } => offset };

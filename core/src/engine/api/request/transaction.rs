@@ -14,50 +14,24 @@ pub(crate) struct Transaction {
     pub(crate) parts: Vec<Request>,
 }
 
-/// What the rules ask of a request. It is a trait so that the facade's transactions follow the same rules.
-pub(crate) trait TransactionPart {
-    /// `None`: a transaction can't have such a part.
-    fn role(&self) -> Option<PartRole>;
-
-    fn verb_and_topic(&self) -> (&'static str, Option<&str>);
-
-    /// The error of the part with this index, as that of the transaction.
-    fn refusal(&self, index: usize, error: RequestError) -> RequestError {
-        let (verb, topic) = self.verb_and_topic();
-        let topic = topic.map_or_else(String::new, |topic| format!(" @{topic}"));
-        let sentence = format!("part {} ({verb}{topic}): {}; {}", index + 1, error.sentence, Transaction::UNDONE);
-        RequestError { part: Some(index as u32 + 1), sentence, ..error }
-    }
-}
-
 /// What one part decides for its whole transaction.
-pub(crate) struct PartRole {
-    pub(crate) level: Option<Level>,
-    pub(crate) has_id: bool,
+struct PartRole {
+    level: Option<Level>,
+    has_id: bool,
 }
 
 impl PartRole {
-    pub(crate) fn of_publish(publish: &Publish) -> PartRole {
-        PartRole { level: Some(publish.level), has_id: publish.id.is_some() }
-    }
-}
-
-impl TransactionPart for Request {
-    fn role(&self) -> Option<PartRole> {
-        match self {
-            Request::Publish(publish) => Some(PartRole::of_publish(publish)),
-            Request::Prioritized { publish, .. } => Some(PartRole::of_publish(publish)),
+    /// `None`: a transaction can't have such a part.
+    fn of(part: &Request) -> Option<PartRole> {
+        match part {
+            Request::Publish(publish) => Some(PartRole { level: Some(publish.level), has_id: publish.id.is_some() }),
             Request::Group { command: GroupCommand::Ack { level, .. }, .. }
             | Request::Queue { command: QueueCommand::Confirm { level, .. }, .. } => {
                 Some(PartRole { level: *level, has_id: false })
             }
-            Request::At { request, .. } => request.role(),
+            Request::At { request, .. } => PartRole::of(request),
             _ => None,
         }
-    }
-
-    fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
-        (self.verb(), self.topic())
     }
 }
 
@@ -81,12 +55,8 @@ impl Transaction {
         let batches = Vec::from_iter(self.publishes().map(|publish| publish.content.to_batch()));
         let whole = fingerprint::of(batches.iter().flat_map(|batch| batch.messages()));
         for part in &mut self.parts {
-            let content = match part {
-                Request::Publish(publish) => &mut publish.content,
-                Request::Prioritized { publish, .. } => &mut publish.content,
-                _ => continue,
-            };
-            if let Content::Batch(batch) | Content::Single(batch) = content
+            if let Request::Publish(publish) = part
+                && let Content::Batch(batch) | Content::Single(batch) = &mut publish.content
                 && batch.fingerprint().is_some()
             {
                 batch.set_fingerprint(whole);
@@ -96,7 +66,7 @@ impl Transaction {
 
     /// Checks a transaction, and returns the highest level that it or a part names. At most one publish has an id,
     /// which stands for the whole transaction.
-    pub(crate) fn level_of(mut level: Level, parts: &[impl TransactionPart]) -> Result<Level, RequestError> {
+    fn level_of(mut level: Level, parts: &[Request]) -> Result<Level, RequestError> {
         let wrong = |code: Code, what: &str| Err(RequestError::new(code, format!("{what}; {}", Transaction::UNDONE)));
         if !level.definition().needs_force {
             return wrong(
@@ -110,8 +80,8 @@ impl Transaction {
         Transaction::check_count(parts.len())?;
         let mut has_id = false;
         for (index, part) in parts.iter().enumerate() {
-            let refusal = |what| Err(part.refusal(index, RequestError::new(Code::BadRequest, what)));
-            let Some(role) = part.role() else { return refusal(Transaction::VERBS) };
+            let refusal = |what| Err(error_of_part(part, index, RequestError::new(Code::BadRequest, what)));
+            let Some(role) = PartRole::of(part) else { return refusal(Transaction::VERBS) };
             if role.has_id && has_id {
                 return refusal("an earlier part has an id, which stands for all parts");
             }
@@ -148,7 +118,7 @@ impl Transaction {
     }
 
     pub(crate) fn publishes(&self) -> impl Iterator<Item = &Publish> {
-        self.parts.iter().filter_map(|part| Some(part.as_publish()?.0))
+        self.parts.iter().filter_map(Request::as_publish)
     }
 
     /// The error of a part that is no request, as that of the transaction.
@@ -159,6 +129,13 @@ impl Transaction {
 
     /// The error of one part as that of the transaction.
     pub(crate) fn refusal(&self, index: usize, error: RequestError) -> RequestError {
-        self.parts[index].refusal(index, error)
+        error_of_part(&self.parts[index], index, error)
     }
+}
+
+/// The error of the part with this index, as that of the transaction.
+fn error_of_part(part: &Request, index: usize, error: RequestError) -> RequestError {
+    let topic = part.topic().map_or_else(String::new, |topic| format!(" @{topic}"));
+    let sentence = format!("part {} ({}{topic}): {}; {}", index + 1, part.verb(), error.sentence, Transaction::UNDONE);
+    RequestError { part: Some(index as u32 + 1), sentence, ..error }
 }

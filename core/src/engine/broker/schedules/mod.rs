@@ -138,7 +138,13 @@ impl Scheduling<'_> {
 
 /// The message for the log of schedules.
 fn note(key: &ScheduleKey, schedule: Option<&Schedule>) -> Publish {
-    Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(key.message(schedule)) }
+    Publish {
+        topic: None,
+        level: Level::Durable,
+        id: None,
+        priority: 0,
+        content: Content::Batch(key.message(schedule)),
+    }
 }
 
 /// Whether its topic was deleted. One that is set aside as damaged still exists.

@@ -231,5 +231,5 @@ pub(super) fn job_of(key: &ScheduleKey, definition: &ScheduleDefinition, time_ms
     let value =
         if definition.value.is_empty() { Body::default() } else { Bytes::from(definition.value.clone()).into() };
     let content = Content::with_id_text(attributes, &Nulls::NONE, value, id, id_text.as_deref());
-    Publish { topic: None, level: Level::Durable, id, content }
+    Publish { topic: None, level: Level::Durable, id, priority: 0, content }
 }

@@ -22,7 +22,6 @@ use alloc::vec::Vec;
 
 /// What was fetched from the copies, or what a preview would fetch.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct Healed {
     /// The files that were healed, fully or in part.
     pub files: Vec<HealedFile>,

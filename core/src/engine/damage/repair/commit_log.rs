@@ -47,7 +47,6 @@ impl RecordReader {
 
 impl Records {
     /// The frames of a log, in order. All of them were durable. The log's own files may have them too.
-    #[doc(hidden)]
     pub fn frames_of(&self, log: &LogId) -> impl Iterator<Item = Frame<'_>> + use<'_> {
         self.redo.get(log).into_iter().flat_map(|pending| pending.frames())
     }

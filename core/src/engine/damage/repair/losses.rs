@@ -10,7 +10,6 @@ use core::ops::Range;
 
 /// What readers of the clients' topics miss after the next start.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct Losses {
     /// The damaged messages, and the records that are aborted because their outcome is unknown.
     pub messages: u64,

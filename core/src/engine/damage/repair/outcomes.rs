@@ -20,7 +20,6 @@ use alloc::string::String;
 
 /// The operator's decisions about transactions whose outcome is unknown. They do not affect other transactions.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct Decisions {
     /// The producer id and the serial of each transaction to commit.
     pub commits: BTreeSet<(i64, u64)>,

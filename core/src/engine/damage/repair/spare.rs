@@ -1,9 +1,8 @@
 //! Decides what a repair takes from the commit log in the place of damaged frames.
 
-use crate::engine::format::commit_record;
 use crate::engine::format::frame::{self, Frame, Salt};
-use crate::engine::format::packed;
 use crate::engine::format::piece::BatchPiece;
+use crate::engine::format::{commit_record, packed};
 use crate::engine::io::Io;
 use crate::engine::ordered::sort_by_key;
 use crate::engine::recovery::redo::PendingRedo;

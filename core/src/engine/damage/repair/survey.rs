@@ -1,17 +1,15 @@
 //! Looks at every file of a topic, and plans what must be written again.
 
-use super::Options;
 use super::commit_log::CommitLog;
 use super::correction::{self, CORRECTED, CORRECTED_NOTE};
-use super::creation_time;
 use super::identify::{FoundLog, RepairError, identify};
 use super::kafka_commits::KafkaCommits;
-use super::key_order;
 use super::originals::PreRepairView;
 use super::plan::{DamagedRange, RepairPlan};
 use super::segments::{self, SegmentContent};
 use super::settings::{self, is_brokers_own};
 use super::transactions::{TransactionSurvey, TransactionTracker};
+use super::{Options, creation_time, key_order};
 use crate::engine::config::Config;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};

@@ -31,7 +31,6 @@ const BYTES_A_UNIT: usize = 16;
 
 /// A codec, with Kafka's number for it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 #[repr(u8)]
 pub enum Compression {
     /// The records as they are.
@@ -163,7 +162,6 @@ pub(crate) enum Source {
 
 /// The result of [`Decoders::decompress`].
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Decompressed {
     /// The unpacked bytes.
     pub bytes: Vec<u8>,
@@ -173,7 +171,6 @@ pub struct Decompressed {
 
 /// Why bytes were not unpacked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum DecompressError {
     /// They are not in the format of their codec, or state a wrong checksum or size.
     #[error("the compressed bytes are malformed")]

@@ -18,9 +18,7 @@ use super::backlog::Backlog;
 use super::overdue::Overdue;
 use super::run_times::RunTimes;
 use super::still_running::StillRunning;
-use crate::engine::api::{
-    Claim, ConsumerStatus, OperationId, PendingJob, PendingState, PendingStatus, QueueStatus, RunTime,
-};
+use crate::engine::api::{Claim, ConsumerStatus, OperationId, PendingState, PendingStatus, QueueStatus, RunTime};
 use crate::engine::budget::account::{Account, Reservation};
 use crate::engine::effect::ConnectionId;
 use crate::engine::event::Now;
@@ -1152,7 +1150,7 @@ impl LeaseTable {
         (idle_ms, of): (u64, Option<&Consumer>),
         now: Instant,
         shown: impl Fn(&Consumer) -> (u64, String),
-    ) -> impl Iterator<Item = PendingJob> {
+    ) -> impl Iterator<Item = PendingStatus> {
         let is_meant = move |(_, pending): &(&Offset, &Pending)| {
             now.ms_since(pending.since) >= idle_ms && of.is_none_or(|of| pending.state.consumer() == Some(of))
         };
@@ -1165,7 +1163,7 @@ impl LeaseTable {
                 LeaseState::Ready { due } => PendingState::Ready { due_ms: now.ms_until(*due) },
                 LeaseState::Dying(_) => PendingState::Dying,
             };
-            let status = PendingStatus {
+            PendingStatus {
                 offset: offset.0,
                 // To others, a message that a RESERVE is reading looks delivered, with a lease that has no end yet.
                 deliveries: pending.deliveries
@@ -1173,8 +1171,8 @@ impl LeaseTable {
                 idle_ms: now.ms_since(pending.since),
                 error: self.errors.get(&offset.0).cloned(),
                 state,
-            };
-            PendingJob { status, run: self.run_time(pending, now) }
+                run: self.run_time(pending, now),
+            }
         })
     }
 

@@ -1,9 +1,7 @@
 //! QUEUES, PENDING, CONSUMERS and DONE: what a queue tells of its jobs and its workers.
 
 use super::{Queue, dead_letters};
-use crate::engine::api::{
-    ConsumerReport, ConsumerStatus, DoneJob, JobCounts, PendingJob, QueueContents, QueueReport, QueueStatus,
-};
+use crate::engine::api::{ConsumerStatus, DoneJob, JobCounts, PendingStatus, QueueContents, QueueStatus};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::operation::{Caller, Consumer, Operation, WakeCondition};
@@ -62,22 +60,23 @@ impl Queue {
         }
     }
 
-    pub(in crate::engine::partition) fn report(&self, cx: &Context, topic: &PartitionState) -> QueueReport {
-        let (status, dead_letters) = (self.status(cx, topic), self.share.died());
+    /// The status with the fields that take a look at each running job.
+    pub(in crate::engine::partition) fn detailed_status(&self, cx: &Context, topic: &PartitionState) -> QueueStatus {
+        let mut status = self.status(cx, topic);
         cx.io.spend(status.reserved * meter::ENTRY);
-        let details = JobCounts {
+        status.dead_letters = self.share.died();
+        status.details = JobCounts {
             done: self.done.count(),
             failing: self.share.failing(),
             hung: self.share.still_running.told().count() as u64,
             stuck_workers: self.share.still_running.stuck_workers(),
             limited_by: self.reached_limit(cx.now()).filter(|_| status.ready > 0 && !status.paused),
         };
-        let mut report = QueueReport { status, dead_letters, details, ..QueueReport::default() };
         for run in self.share.running(cx.now()) {
-            report.longest_ms = report.longest_ms.max(run.ms);
-            report.slow += u64::from(run.is_slow);
+            status.longest_ms = status.longest_ms.max(run.ms);
+            status.slow += u64::from(run.is_slow);
         }
-        report
+        status
     }
 
     /// `filter`: only messages that were not delivered for so many milliseconds, and that this consumer has.
@@ -87,7 +86,7 @@ impl Queue {
         op: &Operation,
         (from, max): (Offset, u64),
         filter: (u64, Option<&Consumer>),
-    ) -> Vec<PendingJob> {
+    ) -> Vec<PendingStatus> {
         cx.io.spend(self.share.pending() * meter::ENTRY);
         if let (_, Some(consumer)) = filter {
             self.take_up_by_name(consumer);
@@ -101,10 +100,10 @@ impl Queue {
         };
         let wants_run_times = op.caller.usage().wants_run_times;
         let jobs = self.share.list(from, filter, cx.now(), shown).take(max as usize);
-        jobs.map(|job| PendingJob { run: job.run.filter(|_| wants_run_times), ..job }).collect()
+        jobs.map(|job| PendingStatus { run: job.run.filter(|_| wants_run_times), ..job }).collect()
     }
 
-    pub(in crate::engine::partition) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerReport> {
+    pub(in crate::engine::partition) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerStatus> {
         cx.io.spend(self.share.pending() * meter::ENTRY);
         let mut list = self.share.consumers(cx.now(), |consumer| self.shown(consumer));
         if op.is_for_streams {
@@ -113,14 +112,13 @@ impl Queue {
         } else if op.caller.usage().wants_run_times {
             list.extend(self.idle_consumers(cx));
         }
-        let mut reports = Vec::from_iter(list.into_iter().map(ConsumerReport::from));
         if op.caller.usage().wants_job_details && !op.is_for_streams {
-            self.add_hung_jobs(&mut reports);
+            self.add_hung_jobs(&mut list);
         }
-        reports
+        list
     }
 
-    fn add_hung_jobs(&self, reports: &mut [ConsumerReport]) {
+    fn add_hung_jobs(&self, consumers: &mut [ConsumerStatus]) {
         let mut hung: OrderedMap<(u64, String), (u64, bool)> = OrderedMap::new();
         for (connection, note) in self.share.still_running.told() {
             if let Some(caller) = self.callers.get(&connection) {
@@ -128,9 +126,9 @@ impl Queue {
                 (*count, *is_stuck) = (*count + 1, *is_stuck || note.fills_worker);
             }
         }
-        for report in reports {
-            let consumer = (report.status.connection, report.status.name.clone());
-            (report.hung, report.is_stuck) = hung.remove(&consumer).unwrap_or_default();
+        for consumer in consumers {
+            let shown = (consumer.connection, consumer.name.clone());
+            (consumer.hung, consumer.is_stuck) = hung.remove(&shown).unwrap_or_default();
         }
     }
 

@@ -119,7 +119,7 @@ impl Queue {
         let waiting = backlog.index().get(job.0).and_then(|entry| backlog.state(&entry, cx.io.now().wall_ms));
         let pending = self.share.list(job, (0, None), cx.now(), |consumer| self.shown(consumer)).next();
         let is_cancelled = cancellations.contains(job.0);
-        let stage = match (pending.filter(|pending| pending.status.offset == job.0), waiting) {
+        let stage = match (pending.filter(|pending| pending.offset == job.0), waiting) {
             // It may be in the reply of a RESERVE that has not seen its headers yet.
             (Some(_), _) if self.share.may_be_deferred(job) && !is_cancelled => JobStage::Unseen,
             (Some(pending), _) if !is_cancelled => JobStage::Pending(pending),

@@ -1,7 +1,7 @@
 //! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
 
 use crate::engine::api::Reply;
-use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
+use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::group_type::GroupType;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -109,7 +109,7 @@ impl Failure {
     /// For a request about a topic.
     pub(super) fn of_topic(error: RequestError) -> Failure {
         let code = match error.code() {
-            _ if error.kind == ErrorKind::NotReplicated => NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+            Code::NotReplicated => NOT_ENOUGH_REPLICAS_AFTER_APPEND,
             Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
             Code::BadName => INVALID_TOPIC,
             Code::OutOfRange => OFFSET_OUT_OF_RANGE,

@@ -1,12 +1,10 @@
 //! What the heartbeats of the consumer protocol and of share groups have in common.
 
 use super::authorized::check_acl;
-use super::awaited_topics;
-use super::dead_letters;
 use super::groups::{await_stored, check_id, group_command};
 use super::pattern::Pattern;
 use super::prelude::*;
-use super::share_queues;
+use super::{awaited_topics, dead_letters, share_queues};
 use crate::engine::access::Right;
 use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::api::{HeartbeatResult, MemberAssignment, MemberHeartbeat, command};

@@ -145,4 +145,10 @@ macro_rules! derive_encode {
     };
 }
 
-pub(super) use {derive_decode, derive_encode, encode_field, is_untagged_in, request, response, structure};
+pub(super) use derive_decode;
+pub(super) use derive_encode;
+pub(super) use encode_field;
+pub(super) use is_untagged_in;
+pub(super) use request;
+pub(super) use response;
+pub(super) use structure;

@@ -8,9 +8,8 @@ mod re2;
 use super::prelude::*;
 use alloc::format;
 use alloc::string::ToString;
-use regex_automata::nfa::thompson::NFA;
-use regex_automata::nfa::thompson::WhichCaptures;
 use regex_automata::nfa::thompson::pikevm::{Cache, PikeVM};
+use regex_automata::nfa::thompson::{NFA, WhichCaptures};
 use regex_syntax::hir::{Hir, Look};
 use regex_syntax::{Error, ParserBuilder};
 

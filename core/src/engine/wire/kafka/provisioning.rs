@@ -3,7 +3,7 @@
 use super::prelude::*;
 use crate::engine::acl::{AccessChange, Acl, ENTRIES_MAX, Pattern, UserRegistry, WILDCARD, show_host};
 use crate::engine::api::{Reply, Request, command};
-use crate::engine::error::{Code, ErrorKind, RequestError};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::scram::Algorithm;
 use crate::engine::scripts::script::MemoryNeed;
 use alloc::format;
@@ -129,7 +129,7 @@ async fn run(exchange: &Exchange, request: Request) -> Outcome<Reply> {
 
 fn failure_of(error: RequestError) -> Failure {
     let code = match error.code() {
-        _ if error.kind == ErrorKind::NotReplicated => REQUEST_TIMED_OUT,
+        Code::NotReplicated => REQUEST_TIMED_OUT,
         Code::Denied => CLUSTER_AUTHORIZATION_FAILED,
         Code::Starting | Code::Stopping | Code::Halted => NOT_CONTROLLER,
         Code::BadName => INVALID_REQUEST,

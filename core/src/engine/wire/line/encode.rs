@@ -2,8 +2,8 @@
 //! formatted on the stack.
 
 use crate::engine::api::{
-    ConsumerReport, DoneJob, Item, JobCounts, JobState, JobStep, LEVELS, Level, PartitionLabel, PartitionList,
-    PendingJob, PendingState, QueueReport, Reply, RunTime, ScheduleView, SettingValue, TopicStatus, WaitingState,
+    DoneJob, GroupStatus, Item, JobCounts, JobState, JobStep, LEVELS, Level, PartitionLabel, PartitionList,
+    PendingState, PendingStatus, QueueStatus, Reply, RunTime, ScheduleView, SettingValue, TopicStatus, WaitingState,
     percent,
 };
 use crate::engine::error::{ErrorKind, RequestError};
@@ -46,28 +46,7 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
             number(out, " ", bytes);
             number(out, " ", salt);
         }
-        Reply::Status(status) => {
-            text(out, "STATUS topic=", &status.topic);
-            number(out, " start=", status.start);
-            for row in LEVELS.iter().rev().filter(|row| status.has_copies || !row.needs_copies) {
-                text(out, " ", row.mark);
-                number(out, "=", status.marks[row.level]);
-            }
-            number(out, " segments=", status.segments);
-            number(out, " bytes=", status.bytes);
-            number(out, " groups=", status.groups);
-            number(out, " forces=", status.forces);
-            number(out, " forceMeanUs=", status.force_mean_us);
-            number(out, " forceTotalMs=", status.force_total_ms);
-            number(out, " unforcedMax=", status.unforced_max);
-            number(out, " unforcedMaxMs=", status.unforced_ms_max);
-            number(out, " packed=", status.packed);
-            number(out, " packedBytes=", status.packed_bytes);
-            number(out, " packFailures=", status.pack_failures);
-            number(out, " uncheckedBytes=", status.unchecked_bytes);
-            number(out, " damagedSegments=", status.damaged_segments);
-            number(out, " log=", status.log);
-        }
+        Reply::Status(status) => return encode_status(out, status),
         Reply::Topics(topics) => {
             for topic in topics {
                 topic_line(out, topic);
@@ -75,17 +54,7 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
             return;
         }
         Reply::End(count) => return encode_end(out, *count),
-        Reply::Groups(groups) => {
-            for group in groups {
-                text(out, "GROUP name=", &group.group);
-                number(out, " committed=", group.committed);
-                number(out, " lag=", group.lag);
-                text(out, " held=", if group.held { "yes" } else { "no" });
-                encode_paused(out, group.paused);
-                out.push(b'\n');
-            }
-            return encode_end(out, groups.len() as u64);
-        }
+        Reply::Groups(groups) => return encode_groups(out, groups),
         Reply::Scrub(status) => {
             text(out, "SCRUB running=", if status.is_running { "yes" } else { "no" });
             number(out, " checkedBytes=", status.checked_bytes);
@@ -125,14 +94,14 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
         }
         Reply::Forced { level } => text(out, "FORCED ", level.as_str()),
         Reply::Consumers(consumers) => {
-            for ConsumerReport { status: consumer, hung, is_stuck } in consumers {
+            for consumer in consumers {
                 escaped(out, "CONSUMER name=", if consumer.name.is_empty() { "(none)" } else { &consumer.name });
                 number(out, " connection=", consumer.connection);
                 number(out, " reserved=", consumer.reserved);
                 number(out, " idleMs=", consumer.idle_ms);
                 number(out, " first=", consumer.first);
                 number(out, " last=", consumer.last);
-                counts_above_zero(out, [(" hung=", *hung), (" stuck=", (*is_stuck).into())]);
+                counts_above_zero(out, [(" hung=", consumer.hung), (" stuck=", consumer.is_stuck.into())]);
                 out.push(b'\n');
             }
             return encode_end(out, consumers.len() as u64);
@@ -209,56 +178,8 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
             }
             return;
         }
-        Reply::Queues(queues) => {
-            for QueueReport { status: queue, longest_ms, slow, details, .. } in queues {
-                text(out, "QUEUE name=", &queue.group);
-                number(out, " confirmed=", queue.confirmed);
-                number(out, " next=", queue.next);
-                number(out, " ready=", queue.ready);
-                number(out, " reserved=", queue.reserved);
-                number(out, " delayed=", queue.delayed);
-                number(out, " dying=", queue.dying);
-                number(out, " waiting=", queue.waiting);
-                number(out, " journalBytes=", queue.journal_bytes);
-                number(out, " journalForces=", queue.journal_forces);
-                number(out, " damaged=", queue.damaged);
-                number(out, " pending=", queue.pending);
-                number(out, " consumers=", queue.consumers);
-                encode_paused(out, queue.paused);
-                let waiting = [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)];
-                counts_above_zero(out, waiting);
-                counts_above_zero(out, [(" longestMs=", *longest_ms), (" slow=", *slow)]);
-                let JobCounts { done, failing, hung, stuck_workers, limited_by } = *details;
-                counts_above_zero(out, [(" done=", done), (" failing=", failing)]);
-                counts_above_zero(out, [(" hung=", hung), (" stuckWorkers=", stuck_workers)]);
-                if let Some(limit) = limited_by {
-                    text(out, " limitedBy=", limit.as_str());
-                }
-                out.push(b'\n');
-            }
-            return encode_end(out, queues.len() as u64);
-        }
-        Reply::Pending(messages) => {
-            for PendingJob { status: message, run } in messages {
-                number(out, "PENDING ", message.offset);
-                number(out, " deliveries=", message.deliveries);
-                match &message.state {
-                    PendingState::Reserved { connection, peer, left_ms } => {
-                        number(out, " state=reserved connection=", *connection);
-                        escaped(out, " peer=", peer);
-                        number(out, " leftMs=", *left_ms);
-                    }
-                    PendingState::Ready { due_ms: 0 } => text(out, " state=", "ready"),
-                    PendingState::Ready { due_ms } => number(out, " state=delayed dueMs=", *due_ms),
-                    PendingState::Dying => text(out, " state=", "dying"),
-                }
-                number(out, " idleMs=", message.idle_ms);
-                run_time(out, *run);
-                message.error.iter().for_each(|error| escaped(out, " error=", error));
-                out.push(b'\n');
-            }
-            return encode_end(out, messages.len() as u64);
-        }
+        Reply::Queues(queues) => return encode_queues(out, queues),
+        Reply::Pending(messages) => return encode_pending(out, messages),
         Reply::Created { topic } => text(out, "CREATED ", topic),
         Reply::Paused { group, is_paused } => text(out, if *is_paused { "PAUSED " } else { "RESUMED " }, group),
         Reply::Purged { start } => number(out, "PURGED ", *start),
@@ -305,6 +226,98 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
     out.push(b'\n');
 }
 
+/// Appends the reply to `STATUS`.
+pub fn encode_status(out: &mut Vec<u8>, status: &TopicStatus) {
+    text(out, "STATUS topic=", &status.topic);
+    number(out, " start=", status.start);
+    for row in LEVELS.iter().rev().filter(|row| status.has_copies || !row.needs_copies) {
+        text(out, " ", row.mark);
+        number(out, "=", status.marks[row.level]);
+    }
+    number(out, " segments=", status.segments);
+    number(out, " bytes=", status.bytes);
+    number(out, " groups=", status.groups);
+    number(out, " forces=", status.forces);
+    number(out, " forceMeanUs=", status.force_mean_us);
+    number(out, " forceTotalMs=", status.force_total_ms);
+    number(out, " unforcedMax=", status.unforced_max);
+    number(out, " unforcedMaxMs=", status.unforced_ms_max);
+    number(out, " packed=", status.packed);
+    number(out, " packedBytes=", status.packed_bytes);
+    number(out, " packFailures=", status.pack_failures);
+    number(out, " uncheckedBytes=", status.unchecked_bytes);
+    number(out, " damagedSegments=", status.damaged_segments);
+    number(out, " log=", status.log);
+    out.push(b'\n');
+}
+
+/// Appends the reply to `GROUPS`.
+pub fn encode_groups(out: &mut Vec<u8>, groups: &[GroupStatus]) {
+    for group in groups {
+        text(out, "GROUP name=", &group.group);
+        number(out, " committed=", group.committed);
+        number(out, " lag=", group.lag);
+        text(out, " held=", if group.held { "yes" } else { "no" });
+        encode_paused(out, group.paused);
+        out.push(b'\n');
+    }
+    encode_end(out, groups.len() as u64);
+}
+
+/// Appends the reply to `QUEUES`.
+pub fn encode_queues(out: &mut Vec<u8>, queues: &[QueueStatus]) {
+    for queue in queues {
+        text(out, "QUEUE name=", &queue.group);
+        number(out, " confirmed=", queue.confirmed);
+        number(out, " next=", queue.next);
+        number(out, " ready=", queue.ready);
+        number(out, " reserved=", queue.reserved);
+        number(out, " delayed=", queue.delayed);
+        number(out, " dying=", queue.dying);
+        number(out, " waiting=", queue.waiting);
+        number(out, " journalBytes=", queue.journal_bytes);
+        number(out, " journalForces=", queue.journal_forces);
+        number(out, " damaged=", queue.damaged);
+        number(out, " pending=", queue.pending);
+        number(out, " consumers=", queue.consumers);
+        encode_paused(out, queue.paused);
+        let waiting = [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)];
+        counts_above_zero(out, waiting);
+        counts_above_zero(out, [(" longestMs=", queue.longest_ms), (" slow=", queue.slow)]);
+        let JobCounts { done, failing, hung, stuck_workers, limited_by } = queue.details;
+        counts_above_zero(out, [(" done=", done), (" failing=", failing)]);
+        counts_above_zero(out, [(" hung=", hung), (" stuckWorkers=", stuck_workers)]);
+        if let Some(limit) = limited_by {
+            text(out, " limitedBy=", limit.as_str());
+        }
+        out.push(b'\n');
+    }
+    encode_end(out, queues.len() as u64);
+}
+
+/// Appends the reply to `PENDING`.
+pub fn encode_pending(out: &mut Vec<u8>, messages: &[PendingStatus]) {
+    for message in messages {
+        number(out, "PENDING ", message.offset);
+        number(out, " deliveries=", message.deliveries);
+        match &message.state {
+            PendingState::Reserved { connection, peer, left_ms } => {
+                number(out, " state=reserved connection=", *connection);
+                escaped(out, " peer=", peer);
+                number(out, " leftMs=", *left_ms);
+            }
+            PendingState::Ready { due_ms: 0 } => text(out, " state=", "ready"),
+            PendingState::Ready { due_ms } => number(out, " state=delayed dueMs=", *due_ms),
+            PendingState::Dying => text(out, " state=", "dying"),
+        }
+        number(out, " idleMs=", message.idle_ms);
+        run_time(out, message.run);
+        message.error.iter().for_each(|error| escaped(out, " error=", error));
+        out.push(b'\n');
+    }
+    encode_end(out, messages.len() as u64);
+}
+
 fn job_steps(out: &mut Vec<u8>, steps: &[JobStep], with_details: bool) {
     for step in steps {
         number(out, "JOB offset=", step.offset);
@@ -332,14 +345,14 @@ fn job_details(out: &mut Vec<u8>, state: &JobState) {
         JobState::Scheduled { at_ms } => number(out, " at=", *at_ms),
         JobState::Blocked { behind: Some(first) } => number(out, " behind=", *first),
         JobState::Pending(pending) => {
-            number(out, " deliveries=", pending.status.deliveries);
-            match &pending.status.state {
+            number(out, " deliveries=", pending.deliveries);
+            match &pending.state {
                 PendingState::Reserved { peer, .. } => escaped(out, " peer=", peer),
                 PendingState::Ready { due_ms: due_ms @ 1.. } => number(out, " dueMs=", *due_ms),
                 PendingState::Ready { .. } | PendingState::Dying => {}
             }
             run_time(out, pending.run);
-            pending.status.error.iter().for_each(|error| escaped(out, " error=", error));
+            pending.error.iter().for_each(|error| escaped(out, " error=", error));
         }
         JobState::Failed(failure) => {
             number(out, " at=", failure.at_ms);
@@ -474,7 +487,7 @@ fn topic_line(out: &mut Vec<u8>, topic: &TopicStatus) {
 
 /// Appends an error. `with_cause`: the connection has asked for the fields that follow the code.
 pub(crate) fn error(out: &mut Vec<u8>, error: &RequestError, with_cause: bool) {
-    text(out, "ERR ", error.kind.word());
+    text(out, "ERR ", error.code().as_str());
     if with_cause {
         text(out, ";cause=", cause(error.kind));
         if let ErrorKind::BadQueueSetting(name) = error.kind {
@@ -508,7 +521,6 @@ fn cause(kind: ErrorKind) -> &'static str {
         | ErrorKind::RedisNoGroup
         | ErrorKind::ResultDropped
         | ErrorKind::AskPartner
-        | ErrorKind::NotReplicated
         | ErrorKind::Kafka(_) => "other",
     }
 }
@@ -541,15 +553,8 @@ pub(in crate::engine::wire) fn one_line(text: &str) -> impl Iterator<Item = u8> 
     text.bytes().map(|byte| if byte.is_ascii_control() { b' ' } else { byte })
 }
 
-/// Appends a delivered message: as `MSG`, or as `MSGN` if a line can't hold the payload. With `meta` it is always
-/// `MSGX`; for a work queue this includes the number of deliveries.
 #[inline]
-pub fn encode_message(out: &mut Vec<u8>, offset: u64, message: &Message<'_>, meta: bool, deliveries: Option<u32>) {
-    message_lines(out, offset, message, (meta, false), deliveries);
-}
-
-#[inline]
-fn message_lines(
+pub(super) fn message_lines(
     out: &mut Vec<u8>,
     offset: u64,
     message: &Message<'_>,
@@ -610,7 +615,7 @@ pub(in crate::engine::wire) fn null_list(nulls: &Nulls) -> String {
 }
 
 /// Appends `GAP`: the messages from `first` up to but not including `next` were removed.
-pub fn encode_gap(out: &mut Vec<u8>, first: u64, next: u64) {
+pub(super) fn encode_gap(out: &mut Vec<u8>, first: u64, next: u64) {
     number(out, "GAP ", first);
     number(out, " ", next);
     out.push(b'\n');
@@ -643,7 +648,7 @@ fn schedules(out: &mut Vec<u8>, views: &[ScheduleView]) {
 }
 
 /// Appends `END`, with the number of messages (or of lines of a list) before it.
-pub fn encode_end(out: &mut Vec<u8>, count: u64) {
+pub(super) fn encode_end(out: &mut Vec<u8>, count: u64) {
     number(out, "END ", count);
     out.push(b'\n');
 }

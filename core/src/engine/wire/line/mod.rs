@@ -23,14 +23,16 @@ mod positions;
 mod publish;
 mod quote;
 mod schedules;
+#[cfg(test)]
+mod tests;
 mod transaction;
 mod verbs;
 mod words;
 
 pub use attributes::HEADERS_MAX;
 pub(super) use attributes::add_header;
-pub use encode::{encode_end, encode_gap, encode_message};
-pub(crate) use encode::{encode_reply, error as encode_error};
+pub(crate) use encode::encode_reply;
+pub use encode::{encode_groups, encode_pending, encode_queues, encode_status};
 pub(super) use encode::{null_list, one_line};
 pub(super) use failed::read as read_failed;
 pub(super) use job_story::read as read_job_query;
@@ -303,7 +305,7 @@ impl LineCodec {
                     let value = input.take(length - begin);
                     input.skip(end + 1 - length);
                     let content = Content::Message { attributes: Attributes::default(), value };
-                    Next::Request(Request::Publish(Publish { topic, level, id: None, content }))
+                    Next::Request(Request::Publish(Publish { topic, level, id: None, priority: 0, content }))
                 }
                 Err(error) => {
                     input.skip(end + 1);
@@ -493,30 +495,4 @@ fn http() -> RequestError {
         Code::BadRequest,
         "this port speaks the line protocol of Plimsoll, not HTTP; the connection is closed",
     )
-}
-
-/// The facade has the tests of requests and replies, so that they cover its adapter too.
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use bytes::Bytes;
-
-    #[test]
-    fn no_byte_is_searched_twice() {
-        let limits = Limits { payload_bytes_max: 100, batch_bytes_max: 100, batch_messages_max: 1, lease_ms_max: 1 };
-        let mut codec = LineCodec::new(limits);
-        let mut input = Input::default();
-        for _ in 0..1000 {
-            input.push(Bytes::from_static(b"xyz"));
-            assert!(matches!(codec.next(&mut input), Next::NeedMore));
-            assert!(matches!(codec.state, State::Line { scanned } if scanned == input.len()));
-        }
-    }
-
-    #[test]
-    fn each_usage_begins_with_its_verb() {
-        for verb in verbs::all() {
-            assert!(verb.usage.starts_with(verb.name), "{verb:?}");
-        }
-    }
 }

@@ -159,7 +159,7 @@ impl PendingPublish {
         if has_text_id {
             content.add_fingerprint();
         }
-        Ok(Request::publish(Publish { topic, level, id, content }, priority))
+        Ok(Request::Publish(Publish { topic, level, id, priority, content }))
     }
 }
 

@@ -3,10 +3,9 @@
 use super::arguments::{ParsedCommand, Strings, answer, checked_string, word};
 use super::encode::{Dialect, Write};
 use super::fields::LastField;
-use super::kafka_groups;
-use super::kafka_transactions;
 use super::multi::{self, Multi, QueuedCommand, Step};
 use super::streams::{self, Add, Setup};
+use super::{kafka_groups, kafka_transactions};
 use crate::engine::api::{Attributes, Body, Content, Level, Publish, Request, TopicRef, command, percent};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::scripts::failed::Response;
@@ -294,6 +293,7 @@ impl Commands {
                     topic,
                     level,
                     id: None,
+                    priority: 0,
                     content: Content::Message { attributes, value },
                 }))
             }));

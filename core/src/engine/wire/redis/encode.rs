@@ -42,7 +42,7 @@ pub(super) trait Write {
             ErrorKind::Plain(Code::TooManyConnections) => {
                 self.error("ERR", &alloc::format!("max number of clients reached: {}", error.sentence));
             }
-            _ => self.error(error.kind.word(), &error.sentence),
+            _ => self.error(error.code().as_str(), &error.sentence),
         }
     }
 

@@ -18,6 +18,8 @@ mod kafka_groups;
 mod kafka_transactions;
 mod multi;
 mod streams;
+#[cfg(test)]
+mod tests;
 
 use crate::engine::api::{Content, Input, Publish, Reply, Request};
 use crate::engine::error::{Code, ErrorKind, RequestError};
@@ -75,7 +77,7 @@ impl Codec for RedisCodec {
             let content = Content::encoded(attributes, value);
             input.skip(length);
             let level = self.commands.dialect.xadd_level;
-            return Next::InForm(Request::Publish(Publish { topic, level, id: None, content }), Form::Id);
+            return Next::InForm(Request::Publish(Publish { topic, level, id: None, priority: 0, content }), Form::Id);
         }
         loop {
             match self.step(input) {

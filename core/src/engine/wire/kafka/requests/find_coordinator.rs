@@ -2,8 +2,7 @@
 //! serves.
 
 use crate::engine::acl::{AclOperation, Resource};
-use crate::engine::api::Cluster;
-use crate::engine::api::command;
+use crate::engine::api::{Cluster, command};
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::wire::kafka::authorized::check_acl;
 use crate::engine::wire::kafka::cluster::Endpoint;

@@ -1,24 +1,24 @@
 mod transactions;
 
+use super::encode::message_lines;
 use super::*;
+use crate::engine::api::{
+    Attributes, Body, ByLevel, Claim, ConsumerStatus, Content, GroupStatus, Hello, Input, Level, Messages,
+    PendingState, PendingStatus, Publish, QueueStatus, ReadFrom, Request, ScrubStatus, SeekTo, SettingValue, TopicRef,
+    TopicStatus, Transaction, command,
+};
 use crate::engine::effect::{FileId, FileRange};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::message::{Batch, Head, Message};
+use crate::engine::format::{frame, percent};
 use crate::engine::metric::{Decimal, Histogram, Measured, Value};
 use crate::engine::secret::Secret;
-use crate::engine::wire::line::{HEAD_BYTES_MAX, parse_number};
-use crate::error::{Code, RequestError};
-use crate::format::frame;
-use crate::format::message::{Batch, Head, Message};
-use crate::protocol::{Attributes, Codec, Content, Level, Publish, Request, Transaction};
-use crate::protocol::{
-    Body, ByLevel, Claim, ConsumerStatus, GroupStatus, Hello, Input, Messages, Next, PendingState, PendingStatus,
-    QueueStatus, ReadFrom, ScrubStatus, SeekTo, TopicRef, TopicStatus, decoding, percent,
-};
-use crate::settings::{Change, Origin, SETTINGS, Setting, Settings};
+use crate::engine::settings::{Change, Origin, PAYLOAD_BYTES_CEILING, Setting, Settings};
+use crate::engine::wire::tests::decoding;
 use alloc::boxed::Box;
-use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::{String, ToString};
-use alloc::vec;
+use alloc::{format, vec};
 use bytes::Bytes;
 use proptest::collection::vec as any_vec;
 use proptest::prelude::*;
@@ -43,6 +43,10 @@ fn decode_whole(bytes: &[u8]) -> Vec<Next> {
     decode(LIMIT, [bytes])
 }
 
+fn ping() -> Next {
+    Next::Request(command::Ping {}.into())
+}
+
 fn request_of(line: &str) -> Request {
     match decode_whole(line.as_bytes()).as_slice() {
         [Next::Request(request)] => request.clone(),
@@ -55,7 +59,7 @@ fn refusal_of(bytes: &[u8]) -> RequestError {
     let mut stream = bytes.to_vec();
     stream.extend_from_slice(b"PING\n");
     match decode_whole(&stream).as_slice() {
-        [Next::Refused(error), Next::Request(Request::Ping)] => error.clone(),
+        [Next::Refused(error), next] if *next == ping() => error.clone(),
         other => panic!("{}: {other:?}", bytes.escape_ascii()),
     }
 }
@@ -72,7 +76,7 @@ fn publish_with(
     value: &[u8],
 ) -> Request {
     let content = Content::Message { attributes, value: Bytes::copy_from_slice(value).into() };
-    Request::Publish(Publish { topic: topic.map(Rc::from), level, id, content })
+    Request::Publish(Publish { topic: topic.map(Rc::from), level, id, priority: 0, content })
 }
 
 fn attributes(sent_ms: Option<i64>, key: Option<&str>, headers: &[(&str, &str)]) -> Attributes {
@@ -92,17 +96,17 @@ fn batch_with(topic: Option<&str>, level: Level, id: Option<(u64, u32)>, message
         let head = attributes.head(id.filter(|_| at == 0));
         batch.push(&head, value.len(), |out| out.extend_from_slice(value.as_bytes()));
     }
-    Request::Publish(Publish { topic: topic.map(Rc::from), level, id, content: Content::Batch(batch) })
+    Request::Publish(Publish { topic: topic.map(Rc::from), level, id, priority: 0, content: Content::Batch(batch) })
 }
 
 fn read(from: &[(Option<&str>, u64)], max: u64, wait_ms: u64, meta: bool) -> Request {
     let from = from.iter().map(|(topic, offset)| (topic.map(Rc::from), ReadFrom::Offset(*offset))).collect();
-    Request::Read { from, max, wait_ms, meta }
+    command::Read { from, max, wait_ms, meta }.into()
 }
 
 fn claimed(topic: TopicRef, own: bool, idle_ms: u64, from: u64, meta: bool) -> Request {
     let claim = Claim { own, idle_ms, from, max: 5, only: Vec::new() };
-    Request::Claim { topic, group: group(), claim, lease_ms: 1000, meta }
+    command::Claim { topic, group: group(), claim, lease_ms: 1000, meta, shares_reply: false }.into()
 }
 
 fn topic(name: &str) -> TopicRef {
@@ -116,13 +120,13 @@ fn group() -> String {
 fn created(topic: &str, set: &[(Setting, u64)]) -> Request {
     let mut settings = Settings::NONE;
     set.iter().for_each(|(setting, value)| settings.set(*setting, Some(*value)));
-    Request::Create { topic: topic.to_string(), settings: Box::new(settings) }
+    command::Create { topic: Some(topic.into()), settings: Box::new(settings) }.into()
 }
 
 fn altered(topic: &str, changes: &[(Setting, Option<u64>)]) -> Request {
     let mut change = Change::default();
     assert!(changes.iter().all(|(setting, value)| change.add(*setting, *value)));
-    Request::Alter { topic: topic.to_string(), change: Box::new(change) }
+    command::Alter { topic: Some(topic.into()), change: Box::new(change), is_forced: false }.into()
 }
 
 #[test]
@@ -178,42 +182,45 @@ fn every_verb_is_understood() {
                 &[(attributes(Some(5), Some("A"), &[("a", "b")]), "x"), (Attributes::default(), "y")],
             ),
         ),
-        ("FETCH g 10 500\n", Request::Fetch { topic: None, group: group(), max: 10, wait_ms: 500, meta: false }),
+        ("FETCH g 10 500\n", command::Fetch { topic: None, group: group(), max: 10, wait_ms: 500, meta: false }.into()),
         (
             "FETCH  @orders  g 1 0 META \r\n",
-            Request::Fetch { topic: topic("orders"), group: group(), max: 1, wait_ms: 0, meta: true },
+            command::Fetch { topic: topic("orders"), group: group(), max: 1, wait_ms: 0, meta: true }.into(),
         ),
-        ("ACK g 7\n", Request::Ack { topic: None, group: group(), offset: 7, level: None }),
+        ("ACK g 7\n", command::Ack { topic: None, group: group(), offset: 7, level: None }.into()),
         (
             "ACK @t g 18446744073709551615 REPLICATED\n",
-            Request::Ack { topic: topic("t"), group: group(), offset: u64::MAX, level: Some(Level::Replicated) },
+            command::Ack { topic: topic("t"), group: group(), offset: u64::MAX, level: Some(Level::Replicated) }.into(),
         ),
         ("READ 0 5\n", read(&[(None, 0)], 5, 0, false)),
         ("READ @t 007 5 META\n", read(&[(Some("t"), 7)], 5, 0, true)),
         ("READ @t 7 5 300\n", read(&[(Some("t"), 7)], 5, 300, false)),
         ("READ 1 @t 7 @default 0 5 300 META\n", read(&[(None, 1), (Some("t"), 7), (None, 0)], 5, 300, true)),
-        ("READRAW 3 1000\n", Request::ReadRaw { topic: None, offset: 3, max_bytes: 1000 }),
-        ("READRAW @t 3 0\n", Request::ReadRaw { topic: topic("t"), offset: 3, max_bytes: 0 }),
-        ("SEEK g 9\n", Request::Seek { topic: None, group: group(), to: SeekTo::Offset(9) }),
-        ("SEEK g start\n", Request::Seek { topic: None, group: group(), to: SeekTo::Start }),
-        ("SEEK @t g end\n", Request::Seek { topic: topic("t"), group: group(), to: SeekTo::End }),
+        ("READRAW 3 1000\n", command::ReadRaw { topic: None, offset: 3, max_bytes: 1000, decodes_all: false }.into()),
+        (
+            "READRAW @t 3 0\n",
+            command::ReadRaw { topic: topic("t"), offset: 3, max_bytes: 0, decodes_all: false }.into(),
+        ),
+        ("SEEK g 9\n", command::Seek { topic: None, group: group(), to: SeekTo::Offset(9) }.into()),
+        ("SEEK g start\n", command::Seek { topic: None, group: group(), to: SeekTo::Start }.into()),
+        ("SEEK @t g end\n", command::Seek { topic: topic("t"), group: group(), to: SeekTo::End }.into()),
         (
             "SEEK g time=1700000000000\n",
-            Request::Seek { topic: None, group: group(), to: SeekTo::TimeMs(1_700_000_000_000) },
+            command::Seek { topic: None, group: group(), to: SeekTo::TimeMs(1_700_000_000_000) }.into(),
         ),
-        ("FIND time=5\n", Request::Find { topic: None, time_ms: 5 }),
-        ("FIND @t time=-1\n", Request::Find { topic: topic("t"), time_ms: -1 }),
-        ("SEEK g time=-1\n", Request::Seek { topic: None, group: group(), to: SeekTo::TimeMs(-1) }),
-        ("STATUS\n", Request::Status { topic: None }),
-        ("STATUS @t\n", Request::Status { topic: topic("t") }),
-        ("STATUS @default\n", Request::Status { topic: None }),
-        ("TOPICS\n", Request::Topics),
-        ("GROUPS\n", Request::Groups { topic: None }),
-        ("GROUPS @t\n", Request::Groups { topic: topic("t") }),
-        ("PURGE 7\n", Request::Purge { topic: None, before: 7 }),
-        ("PURGE @orders 0\n", Request::Purge { topic: topic("orders"), before: 0 }),
-        ("DELETE @orders\n", Request::Delete { topic: "orders".to_string(), group: None }),
-        ("DELETE @orders  g \n", Request::Delete { topic: "orders".to_string(), group: Some(group()) }),
+        ("FIND time=5\n", command::Find { topic: None, time_ms: 5 }.into()),
+        ("FIND @t time=-1\n", command::Find { topic: topic("t"), time_ms: -1 }.into()),
+        ("SEEK g time=-1\n", command::Seek { topic: None, group: group(), to: SeekTo::TimeMs(-1) }.into()),
+        ("STATUS\n", command::Status { topic: None }.into()),
+        ("STATUS @t\n", command::Status { topic: topic("t") }.into()),
+        ("STATUS @default\n", command::Status { topic: None }.into()),
+        ("TOPICS\n", command::Topics {}.into()),
+        ("GROUPS\n", command::Groups { topic: None }.into()),
+        ("GROUPS @t\n", command::Groups { topic: topic("t") }.into()),
+        ("PURGE 7\n", command::Purge { topic: None, before: 7 }.into()),
+        ("PURGE @orders 0\n", command::Purge { topic: topic("orders"), before: 0 }.into()),
+        ("DELETE @orders\n", command::DeleteTopic { topic: topic("orders"), covers_dead_letters: false }.into()),
+        ("DELETE @orders  g \n", command::DeleteGroup { topic: topic("orders"), group: group() }.into()),
         ("CREATE @orders.v2\n", created("orders.v2", &[])),
         ("CREATE @default\n", created("default", &[])),
         (
@@ -225,106 +232,138 @@ fn every_verb_is_understood() {
             "ALTER @default dedup-ms=default retain-consumed=yes\n",
             altered("default", &[(Setting::DedupMs, None), (Setting::RetainConsumed, Some(1))]),
         ),
-        ("SETTINGS\n", Request::Settings { topic: None }),
-        ("SETTINGS @t\n", Request::Settings { topic: topic("t") }),
+        ("SETTINGS\n", command::ListSettings { topic: None }.into()),
+        ("SETTINGS @t\n", command::ListSettings { topic: topic("t") }.into()),
         (
             "RESERVE @t g 2 50 1000 META\n",
-            Request::Reserve {
+            command::Reserve {
                 topic: topic("t"),
                 group: group(),
                 makes: true,
                 max: 2,
                 wait_ms: 50,
-                lease_ms: 1000,
+                lease_ms: Some(1000),
                 meta: true,
-            },
+                shares_reply: false,
+            }
+            .into(),
         ),
         (
             "RESERVE g 1 0 1\r\n",
-            Request::Reserve { topic: None, group: group(), makes: true, max: 1, wait_ms: 0, lease_ms: 1, meta: false },
+            command::Reserve {
+                topic: None,
+                group: group(),
+                makes: true,
+                max: 1,
+                wait_ms: 0,
+                lease_ms: Some(1),
+                meta: false,
+                shares_reply: false,
+            }
+            .into(),
         ),
         (
             "CONFIRM @t g 7 18446744073709551615  3\n",
-            Request::Confirm {
+            command::Confirm {
                 topic: topic("t"),
                 group: group(),
                 offsets: vec![7, u64::MAX, 3],
                 any: false,
                 level: None,
-            },
+            }
+            .into(),
         ),
         (
             "CONFIRM g 7 8 DURABLE\n",
-            Request::Confirm {
+            command::Confirm {
                 topic: None,
                 group: group(),
                 offsets: vec![7, 8],
                 any: false,
                 level: Some(Level::Durable),
-            },
+            }
+            .into(),
         ),
-        ("ABORT g 7\n", Request::Abort { topic: None, group: group(), offset: 7, delay_ms: 0 }),
-        ("ABORT @t g 7 500\n", Request::Abort { topic: topic("t"), group: group(), offset: 7, delay_ms: 500 }),
-        ("EXTEND g 7 500\n", Request::Extend { topic: None, group: group(), offset: 7, lease_ms: 500 }),
-        ("EXTEND @t g 7 1\n", Request::Extend { topic: topic("t"), group: group(), offset: 7, lease_ms: 1 }),
-        ("QUEUES\n", Request::Queues { topic: None }),
-        ("QUEUES @t\n", Request::Queues { topic: topic("t") }),
+        ("ABORT g 7\n", command::Abort { topic: None, group: group(), offset: 7, delay_ms: None, error: None }.into()),
+        (
+            "ABORT @t g 7 500\n",
+            command::Abort { topic: topic("t"), group: group(), offset: 7, delay_ms: Some(500), error: None }.into(),
+        ),
+        ("EXTEND g 7 500\n", command::Extend { topic: None, group: group(), offset: 7, lease_ms: Some(500) }.into()),
+        (
+            "EXTEND @t g 7 1\n",
+            command::Extend { topic: topic("t"), group: group(), offset: 7, lease_ms: Some(1) }.into(),
+        ),
+        ("QUEUES\n", command::Queues { topic: None }.into()),
+        ("QUEUES @t\n", command::Queues { topic: topic("t") }.into()),
         (
             "PENDING g\n",
-            Request::Pending { topic: None, group: group(), from: 0, max: 10_000, idle_ms: 0, consumer: None },
+            command::Pending { topic: None, group: group(), from: 0, max: 10_000, idle_ms: 0, consumer: None }.into(),
         ),
         (
             "PENDING @t g 7\n",
-            Request::Pending { topic: topic("t"), group: group(), from: 7, max: 10_000, idle_ms: 0, consumer: None },
+            command::Pending { topic: topic("t"), group: group(), from: 7, max: 10_000, idle_ms: 0, consumer: None }
+                .into(),
         ),
         (
             "PENDING g 7 5\n",
-            Request::Pending { topic: None, group: group(), from: 7, max: 5, idle_ms: 0, consumer: None },
+            command::Pending { topic: None, group: group(), from: 7, max: 5, idle_ms: 0, consumer: None }.into(),
         ),
         (
             "PENDING g 7 10001\n",
-            Request::Pending { topic: None, group: group(), from: 7, max: 10_000, idle_ms: 0, consumer: None },
+            command::Pending { topic: None, group: group(), from: 7, max: 10_000, idle_ms: 0, consumer: None }.into(),
         ),
-        ("STEAL @t g 7\n", Request::Steal { topic: topic("t"), group: group(), offset: 7 }),
-        ("STEAL g 7\n", Request::Steal { topic: None, group: group(), offset: 7 }),
+        ("STEAL @t g 7\n", command::Steal { topic: topic("t"), group: group(), offset: 7 }.into()),
+        ("STEAL g 7\n", command::Steal { topic: None, group: group(), offset: 7 }.into()),
         (
             "PENDING g 7 5 1000\n",
-            Request::Pending { topic: None, group: group(), from: 7, max: 5, idle_ms: 1000, consumer: None },
+            command::Pending { topic: None, group: group(), from: 7, max: 5, idle_ms: 1000, consumer: None }.into(),
         ),
-        ("CONSUMERS @t g\n", Request::Consumers { topic: topic("t"), group: group() }),
-        ("OPEN g end\n", Request::Open { topic: None, group: group(), at: SeekTo::End, makes_topic: false }),
+        ("CONSUMERS @t g\n", command::Consumers { topic: topic("t"), group: group() }.into()),
+        (
+            "OPEN g end\n",
+            command::Open { topic: None, group: group(), at: SeekTo::End, makes_topic: false, settings: None }.into(),
+        ),
         (
             "OPEN @t g 7\n",
-            Request::Open { topic: topic("t"), group: group(), at: SeekTo::Offset(7), makes_topic: false },
+            command::Open {
+                topic: topic("t"),
+                group: group(),
+                at: SeekTo::Offset(7),
+                makes_topic: false,
+                settings: None,
+            }
+            .into(),
         ),
         ("CLAIM @t g 5 own 1000 7 META\n", claimed(topic("t"), true, 0, 7, true)),
         ("CLAIM g 5 60000 1000\n", claimed(None, false, 60_000, 0, false)),
         (
             "CONFIRM g 7 8 any REPLICATED\n",
-            Request::Confirm {
+            command::Confirm {
                 topic: None,
                 group: group(),
                 offsets: vec![7, 8],
                 any: true,
                 level: Some(Level::Replicated),
-            },
+            }
+            .into(),
         ),
-        ("READ end 5\n", Request::Read { from: vec![(None, ReadFrom::End)], max: 5, wait_ms: 0, meta: false }),
-        ("FORCE\n", Request::Force { level: Level::Durable }),
-        ("FORCE REPLICATED\n", Request::Force { level: Level::Replicated }),
-        ("CONSUMER host:7#1\n", Request::Consumer { name: "host:7#1".into() }),
-        ("METRICS\n", Request::Metrics),
-        ("PAUSE @t g\n", Request::Pause { topic: topic("t"), group: group(), pauses: true }),
-        ("RESUME g\n", Request::Pause { topic: None, group: group(), pauses: false }),
-        ("SCRUB\n", Request::Scrub { now: false }),
-        ("SCRUB NOW\n", Request::Scrub { now: true }),
-        ("SNAPSHOT\n", Request::Snapshot { end: false }),
-        ("SNAPSHOT END\n", Request::Snapshot { end: true }),
-        ("AUTH anna a b \n", Request::Auth { user: "anna".into(), password: Secret::new("a b ".into()) }),
-        ("PING\n", Request::Ping),
-        ("PING\r\n", Request::Ping),
-        ("HELLO\n", Request::Hello),
-        ("QUIT\n", Request::Quit),
+        ("READ end 5\n", command::Read { from: vec![(None, ReadFrom::End)], max: 5, wait_ms: 0, meta: false }.into()),
+        ("FORCE\n", command::Force { level: Level::Durable }.into()),
+        ("FORCE REPLICATED\n", command::Force { level: Level::Replicated }.into()),
+        ("CONSUMER host:7#1\n", command::Consumer { name: "host:7#1".into() }.into()),
+        ("METRICS\n", command::Metrics {}.into()),
+        ("PAUSE @t g\n", command::Pause { topic: topic("t"), group: group(), pauses: true }.into()),
+        ("RESUME g\n", command::Pause { topic: None, group: group(), pauses: false }.into()),
+        ("SCRUB\n", command::Scrub { now: false }.into()),
+        ("SCRUB NOW\n", command::Scrub { now: true }.into()),
+        ("SNAPSHOT\n", command::Snapshot { end: false }.into()),
+        ("SNAPSHOT END\n", command::Snapshot { end: true }.into()),
+        ("AUTH anna a b \n", command::Auth { user: "anna".into(), password: Secret::new("a b ".into()) }.into()),
+        ("PING\n", command::Ping {}.into()),
+        ("PING\r\n", command::Ping {}.into()),
+        ("HELLO\n", command::Hello {}.into()),
+        ("QUIT\n", command::Quit {}.into()),
     ];
     for (line, expected) in cases {
         assert_eq!(request_of(line), expected, "{line:?}");
@@ -572,12 +611,12 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
     ];
     for (line, code, sentence) in cases {
         let error = refusal_of(line.as_bytes());
-        assert_eq!(error.code, *code, "{line:?}: {error}");
+        assert_eq!(error.code(), *code, "{line:?}: {error}");
         assert!(error.sentence.contains(sentence), "{line:?}: {error}");
         assert!(!error.sentence.contains(|c: char| c.is_control()), "{line:?}: {error:?}");
     }
-    assert_eq!(refusal_of(b"PUB @\xff DURABLE x\n").code, BadName);
-    assert_eq!(refusal_of(b"FETCH \xff 1 1\n").code, BadName);
+    assert_eq!(refusal_of(b"PUB @\xff DURABLE x\n").code(), BadName);
+    assert_eq!(refusal_of(b"FETCH \xff 1 1\n").code(), BadName);
 }
 
 #[test]
@@ -599,14 +638,14 @@ fn where_the_framing_is_lost_nothing_more_is_believed() {
     ] {
         match decode_whole(stream.as_bytes()).as_slice() {
             [Next::Broken(error)] => {
-                assert_eq!(error.code, Code::BadRequest, "{stream:?}");
+                assert_eq!(error.code(), Code::BadRequest, "{stream:?}");
                 assert!(error.sentence.contains(sentence), "{stream:?}: {error}");
             }
             other => panic!("{stream:?}: {other:?}"),
         }
     }
     let found = decode_whole(b"PUBN DURABLE 1073741824\n");
-    assert!(matches!(found.as_slice(), [Next::Refused(error)] if error.code == Code::TooLarge), "{found:?}");
+    assert!(matches!(found.as_slice(), [Next::Refused(error)] if error.code() == Code::TooLarge), "{found:?}");
     // The codec looks only at the first bytes of an overlong line. A number that is cut off there must not be used.
     for line in [format!("PUBN {}DURABLE 12345", " ".repeat(HEAD_BYTES_MAX - 16)), "PUBN DURABLE".to_string()] {
         let found = decode_whole(format!("{line} {}\nPING\n", "x".repeat(5000)).as_bytes());
@@ -645,7 +684,7 @@ fn fragmentation_changes_nothing() {
     let stream = transcript();
     let whole = decode_whole(&stream);
     assert_eq!(whole.len(), 28);
-    assert!(matches!(whole[26], Next::Request(Request::Ack { .. })));
+    assert!(matches!(whole[26], Next::Request(Request::Group { .. })));
     assert!(matches!(whole[27], Next::Broken(_)));
     assert_eq!(decode(LIMIT, stream.chunks(1)), whole);
     for cut in 0..=stream.len() {
@@ -664,9 +703,9 @@ fn a_line_of_exactly_the_limit_is_read_and_one_byte_more_is_not() {
         (limit, "\r\n", Code::LineTooLong),
     ] {
         let line = format!("{}{newline}", "x".repeat(length));
-        assert_eq!(refusal_of(line.as_bytes()).code, code, "{length}");
+        assert_eq!(refusal_of(line.as_bytes()).code(), code, "{length}");
         let found = decode(LIMIT, line.as_bytes().chunks(1));
-        assert!(matches!(found.as_slice(), [Next::Refused(error)] if error.code == code), "{found:?}");
+        assert!(matches!(found.as_slice(), [Next::Refused(error)] if error.code() == code), "{found:?}");
     }
 }
 
@@ -675,14 +714,14 @@ fn an_overlong_line_is_refused_before_it_ends_and_is_not_kept() {
     let mut codec = LineCodec::new(limits(LIMIT));
     let mut input = Input::default();
     input.push(Bytes::from(vec![b'x'; 5000]));
-    assert!(matches!(codec.next(&mut input), Next::Refused(error) if error.code == Code::LineTooLong));
+    assert!(matches!(codec.next(&mut input), Next::Refused(error) if error.code() == Code::LineTooLong));
     for _ in 0..100 {
         assert_eq!(codec.next(&mut input), Next::NeedMore);
         assert!(input.is_empty());
         input.push(Bytes::from(vec![b'y'; 70_000]));
     }
     input.push(Bytes::from_static(b"\nPING\n"));
-    assert_eq!(codec.next(&mut input), Next::Request(Request::Ping));
+    assert_eq!(codec.next(&mut input), ping());
 }
 
 #[test]
@@ -690,14 +729,33 @@ fn a_body_over_the_limit_is_passed_over_without_being_kept() {
     let mut codec = LineCodec::new(limits(LIMIT));
     let mut input = Input::default();
     input.push(Bytes::from_static(b"PUBN DURABLE 7000000\n"));
-    assert!(matches!(codec.next(&mut input), Next::Refused(error) if error.code == Code::TooLarge));
+    assert!(matches!(codec.next(&mut input), Next::Refused(error) if error.code() == Code::TooLarge));
     for _ in 0..100 {
         input.push(Bytes::from(vec![b'\n'; 70_000]));
         assert_eq!(codec.next(&mut input), Next::NeedMore);
         assert!(input.is_empty());
     }
     input.push(Bytes::from_static(b"\nPING\n"));
-    assert_eq!(codec.next(&mut input), Next::Request(Request::Ping));
+    assert_eq!(codec.next(&mut input), ping());
+}
+
+#[test]
+fn no_byte_is_searched_twice() {
+    let limits = Limits { payload_bytes_max: 100, batch_bytes_max: 100, batch_messages_max: 1, lease_ms_max: 1 };
+    let mut codec = LineCodec::new(limits);
+    let mut input = Input::default();
+    for _ in 0..1000 {
+        input.push(Bytes::from_static(b"xyz"));
+        assert!(matches!(codec.next(&mut input), Next::NeedMore));
+        assert!(matches!(codec.state, State::Line { scanned } if scanned == input.len()));
+    }
+}
+
+#[test]
+fn each_usage_begins_with_its_verb() {
+    for verb in verbs::all() {
+        assert!(verb.usage.starts_with(verb.name), "{verb:?}");
+    }
 }
 
 #[test]
@@ -763,7 +821,7 @@ fn headers_are_counted() {
 #[test]
 fn the_most_headers_fit_into_the_largest_frame() {
     let around = frame::PREFIX_BYTES + 12 + 11 + 4 + 2 + 6 * HEADERS_MAX;
-    assert!(around + frame::PAYLOAD_BYTES_CEILING as usize <= frame::LENGTH_MAX as usize);
+    assert!(around + PAYLOAD_BYTES_CEILING as usize <= frame::LENGTH_MAX as usize);
 }
 
 #[test]
@@ -813,6 +871,7 @@ fn replies_are_written_as_the_protocol_says() {
         pending: 11,
         consumers: 12,
         paused: true,
+        ..QueueStatus::default()
     };
     let pending = [
         PendingState::Reserved { connection: 3, peer: "192.0.2.1:5".to_string(), left_ms: 4 },
@@ -822,9 +881,18 @@ fn replies_are_written_as_the_protocol_says() {
     ];
     let pending = (1..)
         .zip(pending)
-        .map(|(offset, state)| PendingStatus { offset, deliveries: 2, idle_ms: 7, state, error: None })
+        .map(|(offset, state)| PendingStatus { offset, deliveries: 2, idle_ms: 7, state, error: None, run: None })
         .collect();
-    let consumer = ConsumerStatus { name: "worker".into(), connection: 3, reserved: 2, idle_ms: 7, first: 4, last: 9 };
+    let consumer = ConsumerStatus {
+        name: "worker".into(),
+        connection: 3,
+        reserved: 2,
+        idle_ms: 7,
+        first: 4,
+        last: 9,
+        hung: 0,
+        is_stuck: false,
+    };
     let nobody = ConsumerStatus { name: String::new(), connection: 0, ..consumer.clone() };
     let hello = Hello {
         version: "1.2.3",
@@ -855,7 +923,6 @@ fn replies_are_written_as_the_protocol_says() {
             "OK 18446744073709551615 ACCEPTED\n",
         ),
         (Reply::Published { offset: 15, level: Level::Written, batch: Some(3) }, "OK 15 WRITTEN 3\n"),
-        (Reply::Error(RequestError::new(Code::NoTopic, "there is\r\nnone")), "ERR NO_TOPIC there is  none\n"),
         (Reply::Acked { committed: 16, level: None }, "ACKED 16\n"),
         (Reply::Acked { committed: 16, level: Some(Level::Replicated) }, "ACKED 16 REPLICATED\n"),
         (Reply::Sought { offset: 0 }, "SOUGHT 0\n"),
@@ -870,7 +937,7 @@ fn replies_are_written_as_the_protocol_says() {
         (Reply::Found { offset: 7 }, "FOUND 7\n"),
         (Reply::Frames { first: 7, frames: Some((range, frame::Salt(0xffff_ffff))) }, "FRAMES 7 4096 4294967295\n"),
         (Reply::Frames { first: 7, frames: None }, "FRAMES 7 0 0\n"),
-        (Reply::nothing(), "END 0\n"),
+        (Reply::no_messages(), "END 0\n"),
         (
             Reply::Status(Box::new(status.clone())),
             "STATUS topic=orders start=1 durable=2 written=3 next=4 segments=5 bytes=6 groups=7 forces=8 forceMeanUs=9 forceTotalMs=10 unforcedMax=11 unforcedMaxMs=12 packed=13 packedBytes=14 packFailures=15 uncheckedBytes=16 damagedSegments=17 log=18\n",
@@ -916,14 +983,17 @@ fn replies_are_written_as_the_protocol_says() {
         (Reply::Deleted { topic: "orders".to_string(), group: Some("g".to_string()) }, "DELETED orders g\n"),
         (Reply::Altered { topic: "orders".to_string() }, "ALTERED orders\n"),
         (
-            Reply::Settings(vec![(&SETTINGS[2], 60_000, Origin::Topic), (&SETTINGS[4], 0, Origin::Default)]),
+            Reply::Settings(vec![
+                SettingValue { name: "retain-ms", value: "60000".into(), origin: Origin::Topic },
+                SettingValue { name: "retain-consumed", value: "no".into(), origin: Origin::Default },
+            ]),
             "SETTING retain-ms 60000 topic\nSETTING retain-consumed no default\nEND 2\n",
         ),
         (Reply::Snapshot { directory: "/my data\n".into() }, "SNAPSHOT /my data /snapshot\n"),
         (Reply::SnapshotEnded, "SNAPSHOT END\n"),
         (Reply::Pong, "PONG\n"),
         (
-            Reply::Hello(Box::new(hello)),
+            Reply::Hello { hello: Box::new(hello), is_detached: false },
             "HELLO version=1.2.3 maxPayload=65536 maxPublishBatch=1048576 maxPublishBatchMessages=1000 maxUnanswered=1024 \
              maxFetchWaitMs=60000 maxFetchBytes=4194304\n",
         ),
@@ -933,6 +1003,9 @@ fn replies_are_written_as_the_protocol_says() {
         encode_reply(&mut out, &reply);
         assert_eq!(String::from_utf8(out).unwrap(), expected);
     }
+    let mut out = Vec::new();
+    encode::error(&mut out, &RequestError::new(Code::NoTopic, "there is\r\nnone"), false);
+    assert_eq!(out, b"ERR NO_TOPIC there is  none\n");
 }
 
 /// From each run of frames only the requested offsets are written. Gaps keep their place and are not counted in `END`.
@@ -977,7 +1050,7 @@ fn messages_are_written_as_the_protocol_says() {
     ] {
         let payload = message_payload(-5, &head, value);
         let mut out = Vec::new();
-        encode_message(&mut out, 7, &Message::parse(&payload).unwrap(), meta, deliveries);
+        message_lines(&mut out, 7, &Message::parse(&payload).unwrap(), (meta, false), deliveries);
         assert_eq!(out, expected, "{}", out.escape_ascii());
     }
 }
@@ -1066,7 +1139,7 @@ proptest! {
     ) {
         let payload = message_payload(0, &Head { key: key.as_deref(), headers: &headers, ..Head::default() }, &value);
         let mut out = Vec::new();
-        encode_message(&mut out, 1, &Message::parse(&payload).unwrap(), meta, None);
+        message_lines(&mut out, 1, &Message::parse(&payload).unwrap(), (meta, false), None);
         let end = memchr::memchr(b'\n', &out).unwrap();
         let line = &out[..end];
         match line.strip_prefix(b"MSG 1 ") {

@@ -67,8 +67,11 @@ fn p21_no_part_of_a_refused_transaction_runs() {
         (second("PUB DURABLE seventeen bytes..\n"), Code::TooLarge, "part 2: "),
     ] {
         let found = found(&format!("{stream}PING\n"));
-        let [Next::Refused(error), Next::Request(Request::Ping)] = &found[..] else { panic!("{stream:?}: {found:?}") };
-        assert!(error.code == code && error.sentence.contains(words), "{stream:?}: {error}");
+        let [Next::Refused(error) | Next::RefusedTransaction(error), next] = &found[..] else {
+            panic!("{stream:?}: {found:?}")
+        };
+        assert_eq!(*next, ping());
+        assert!(error.code() == code && error.sentence.contains(words), "{stream:?}: {error}");
         assert!(!error.sentence.contains("closes the connection"), "{stream:?}: {error}");
     }
 }

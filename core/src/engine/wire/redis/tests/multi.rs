@@ -1,7 +1,7 @@
 //! `MULTI`, `EXEC` and `DISCARD` (P21). `tests/tests/transactions.rs` has the replies that Redis gives.
 
 use super::*;
-use crate::protocol::{Reply, Transaction};
+use crate::engine::api::Transaction;
 use alloc::vec::Vec;
 
 const ABORTED: &str = "-EXECABORT Transaction discarded because of previous errors.";
@@ -14,9 +14,9 @@ fn stream(commands: &str) -> Vec<u8> {
 fn told(found: &[Next]) -> Vec<String> {
     let tell = |next: &Next| match next {
         Next::Answered(reply) => String::from_utf8_lossy(reply).trim_end().into(),
-        Next::Request(request) | Next::InForm(request, _) => request.verb_and_topic().0.into(),
-        Next::Refused(error) | Next::Broken(error) => error.code.as_str().into(),
-        Next::NeedMore => unreachable!("it is not collected"),
+        Next::Request(request) | Next::InForm(request, _) => request.verb().into(),
+        Next::Refused(error) | Next::Broken(error) => error.code().as_str().into(),
+        other => panic!("{other:?}"),
     };
     found.iter().map(tell).collect()
 }
@@ -33,15 +33,17 @@ fn p21_exec_is_one_transaction_of_the_queued_commands() {
     let line = b"TX DURABLE 38\nPUB @a DURABLE x\nCONFIRM @b g 3 4 any\n\n";
     assert_eq!(decode_with(&mut LineCodec::new(LIMITS), [&line[..]]), [Next::Request(request.clone())]);
 
-    let error = |code| Reply::Error(RequestError::new(code, "why"));
-    for (reply, expected) in [
-        (Reply::Committed { level: Level::Durable, results: Some(vec![7, 2]) }, "*2\r\n$3\r\n7-1\r\n:2\r\n"),
-        (error(Code::NoGroup), "-EXECABORT Transaction discarded because of: NO_GROUP why\r\n"),
+    let mut out = Vec::new();
+    let committed = Reply::Committed { level: Level::Durable, results: Some(vec![7, 2]) };
+    RedisCodec::new(LIMITS, 7).encode_as(&mut out, &committed, form);
+    assert_eq!(shown(&out), shown(b"*2\r\n$3\r\n7-1\r\n:2\r\n"));
+    for (code, expected) in [
+        (Code::NoGroup, "-EXECABORT Transaction discarded because of: NO_GROUP why\r\n"),
         // It may have been carried out.
-        (error(Code::Halted), "-HALTED why\r\n"),
+        (Code::Halted, "-HALTED why\r\n"),
     ] {
         let mut out = Vec::new();
-        RedisCodec::new(LIMITS, 7).encode_as(&mut out, &reply, form);
+        RedisCodec::new(LIMITS, 7).encode_error(&mut out, &RequestError::new(code, "why"), Some(form));
         assert_eq!(shown(&out), shown(expected.as_bytes()));
     }
 }

@@ -1,20 +1,17 @@
 mod multi;
 
 use super::*;
-use crate::engine::wire::line::LINE_BYTES_BESIDE_PAYLOAD;
-use crate::engine::wire::redis::BESIDE_STRING;
-use crate::error::{Code, RequestError};
-use crate::format::frame;
-use crate::protocol::line::LineCodec;
-use crate::protocol::{
-    Codec, Form, GroupStatus, Input, Level, Messages, Next, Reply, Request, ScrubStatus, TopicStatus, decoding,
+use crate::engine::api::{
+    GroupStatus, Level, LogCommand, Messages, Reply, Request, ScrubStatus, SettingValue, TopicStatus,
 };
-use crate::settings::Origin;
-use crate::settings::SETTINGS;
-use alloc::format;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::frame;
+use crate::engine::settings::Origin;
+use crate::engine::wire::line::{LINE_BYTES_BESIDE_PAYLOAD, LineCodec};
+use crate::engine::wire::tests::decoding;
 use alloc::string::{String, ToString};
-use alloc::vec;
 use alloc::vec::Vec;
+use alloc::{format, vec};
 use bytes::Bytes;
 use proptest::collection::vec as any_vec;
 use proptest::prelude::*;
@@ -163,7 +160,7 @@ fn errors_say_what_to_do() {
     ] {
         let stream = [&command[..], &words("STATUS")].concat();
         let found = decode(&stream);
-        let [Next::Refused(error), Next::Request(Request::Status { .. })] = &found[..] else {
+        let [Next::Refused(error), Next::Request(Request::Log { command: LogCommand::Status, .. })] = &found[..] else {
             panic!("{}: {found:?}", shown(&command[..command.len().min(99)]))
         };
         assert!(error.to_string().starts_with(expected), "{error}");
@@ -207,7 +204,6 @@ fn replies_are_numbers_arrays_and_maps() {
             "*3 :5 +WRITTEN :9 ",
             "*3 :5 +WRITTEN :9 ",
         ),
-        (Reply::Error(RequestError::new(Code::NoTopic, "no\ntopic")), "-NO_TOPIC no topic ", "-NO_TOPIC no topic "),
         (Reply::Acked { committed: 5, level: None }, ":5 ", ":5 "),
         (Reply::Acked { committed: 5, level: Some(Level::Durable) }, "*2 :5 +DURABLE ", "*2 :5 +DURABLE "),
         (Reply::Created { topic: "a".into() }, "+OK ", "+OK "),
@@ -225,7 +221,7 @@ fn replies_are_numbers_arrays_and_maps() {
             "*1 %4 $4 name $1 g $9 committed $1 4 $3 lag $1 1 $4 held $3 yes ",
         ),
         (
-            Reply::Settings(vec![(&SETTINGS[2], 60_000, Origin::Topic)]),
+            Reply::Settings(vec![SettingValue { name: "retain-ms", value: "60000".into(), origin: Origin::Topic }]),
             "*1 *6 $4 name $9 retain-ms $5 value $5 60000 $6 origin $5 topic ",
             "*1 %3 $4 name $9 retain-ms $5 value $5 60000 $6 origin $5 topic ",
         ),
@@ -346,14 +342,14 @@ proptest! {
 }
 
 #[test]
-fn an_error_of_redis_keeps_its_word_with_and_without_widen() {
-    let (mut codec, mut input) = (RedisCodec::new(LIMITS, 1), Input::default());
-    input.push(words("XLEN").into());
-    let Next::Refused(error) = codec.next(&mut input) else { panic!("it lacks an argument") };
-    let (mut released, mut widened) = (Vec::new(), Vec::new());
-    codec.encode(&mut released, &Reply::Error(error.clone()));
-    let error = codec.widen(error);
-    codec.encode_error(&mut widened, &error);
-    assert_eq!(released, b"-ERR wrong number of arguments for 'xlen' command\r\n");
-    assert_eq!(widened, released);
+fn an_error_begins_with_the_word_that_clients_expect() {
+    let [Next::Refused(of_redis)] = &decode(&words("XLEN"))[..] else { panic!("it lacks an argument") };
+    for (error, expected) in [
+        (of_redis, "-ERR wrong number of arguments for 'xlen' command\r\n"),
+        (&RequestError::new(Code::NoTopic, "no\ntopic"), "-NO_TOPIC no topic\r\n"),
+    ] {
+        let mut out = Vec::new();
+        RedisCodec::new(LIMITS, 1).encode_error(&mut out, error, None);
+        assert_eq!(shown(&out), shown(expected.as_bytes()));
+    }
 }

@@ -1,10 +1,12 @@
 //! Fuzz target for the protocol of Redis. `cargo test` runs it as a plain test. `cargo bolero test -p plimsoll-core fuzz_redis`
 //! runs the fuzzer.
 
-use crate::pieces;
-use crate::seeded;
-use plimsoll_core::protocol::redis::RedisCodec;
-use plimsoll_core::protocol::{Codec, Content, Form, Limits, Next, Request};
+use super::{decoding, seeded};
+use crate::engine::api::{Content, QueueCommand, Request};
+use crate::engine::wire::redis::RedisCodec;
+use crate::engine::wire::{Codec, Form, Limits, Next};
+use alloc::format;
+use alloc::vec::Vec;
 
 const LIMITS: Limits =
     Limits { payload_bytes_max: 24, batch_bytes_max: 60, batch_messages_max: 4, lease_ms_max: 60_000 };
@@ -108,7 +110,7 @@ fn fuzz_redis() {
         }
         stream.extend_from_slice(noise);
         let whole = decode(&stream, &[usize::MAX]);
-        let lengths: Vec<usize> = lengths.iter().map(|length| usize::from(*length) + 1).collect();
+        let lengths: Vec<usize> = lengths.iter().map(|length| usize::from(*length) + 1).chain([7]).collect();
         assert_eq!(decode(&stream, &lengths), whole);
         whole.iter().for_each(check);
     });
@@ -134,7 +136,7 @@ fn fuzz_redis_transactions() {
         for command in drawn.iter().map(|byte| COMMANDS[usize::from(*byte) % COMMANDS.len()]) {
             let strings: Vec<_> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
             let bytes = format!("*{}\r\n{}", strings.len(), strings.concat());
-            let found = pieces::decode(&mut codec, KEPT_MAX, bytes.as_bytes(), &[usize::from(*length) + 1]);
+            let found = decoding::decode(&mut codec, KEPT_MAX, bytes.as_bytes().chunks(usize::from(*length) + 1));
             found.iter().for_each(check);
             let runs = found.iter().any(|next| matches!(next, Next::InForm(..)));
             assert!(!runs || is_open == (command == "EXEC"), "P21: {command} runs");
@@ -146,7 +148,7 @@ fn fuzz_redis_transactions() {
 }
 
 fn decode(stream: &[u8], lengths: &[usize]) -> Vec<Next> {
-    pieces::decode(&mut RedisCodec::new(LIMITS, 1), KEPT_MAX, stream, lengths)
+    decoding::decode(&mut RedisCodec::new(LIMITS, 1), KEPT_MAX, decoding::cut(stream, lengths))
 }
 
 /// A request that the codec accepts must keep all limits, because the code behind the codec does not check them again.
@@ -162,14 +164,16 @@ fn check(next: &Next) {
         },
         Next::InForm(request, Form::Nothing) => panic!("a request without a reply: {request:?}"),
         Next::InForm(Request::Transaction(transaction), _) => {
-            transaction.parts().iter().for_each(|part| check(&Next::Request(part.clone())));
+            transaction.parts.iter().for_each(|part| check(&Next::Request(part.clone())));
         }
-        Next::InForm(Request::Confirm { offsets, .. }, _) => assert!(!offsets.is_empty()),
+        Next::InForm(Request::Queue { command: QueueCommand::Confirm { offsets, .. }, .. }, _) => {
+            assert!(!offsets.is_empty())
+        }
         Next::InForm(_, Form::Id | Form::Stream(_)) => {}
-        Next::Refused(error) | Next::Broken(error) => {
+        Next::Refused(error) | Next::RefusedTransaction(error) | Next::Broken(error) => {
             assert!(!error.sentence.contains(char::is_control) && error.sentence.len() < 500, "{error}");
         }
-        Next::Answered(reply) => assert!(reply.is_empty() || reply.ends_with(b"\r\n")),
-        Next::Request(_) | Next::NeedMore => {}
+        Next::Answered(reply) => assert!(reply.ends_with(b"\r\n")),
+        Next::Request(_) | Next::Script(_) | Next::NeedMore => {}
     }
 }

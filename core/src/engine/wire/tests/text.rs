@@ -1,12 +1,15 @@
 //! Text as people type it is understood, and free text in a reply stays one value.
 
+use crate::engine::api::{ConsumerStatus, Input, PendingState, PendingStatus, Reply};
+use crate::engine::format::percent;
+use crate::engine::metric::Measured;
+use crate::engine::wire::line::LineCodec;
+use crate::engine::wire::redis::RedisCodec;
+use crate::engine::wire::{Codec, Limits, Next};
+use alloc::string::String;
+use alloc::vec::Vec;
+use alloc::{format, vec};
 use bytes::Bytes;
-use plimsoll_core::metric::Measured;
-use plimsoll_core::protocol::line::LineCodec;
-use plimsoll_core::protocol::redis::RedisCodec;
-use plimsoll_core::protocol::{
-    Codec, ConsumerStatus, Input, Limits, Next, PendingState, PendingStatus, Reply, percent,
-};
 use proptest::prelude::*;
 
 const LIMITS: Limits = Limits { payload_bytes_max: 99, batch_bytes_max: 99, batch_messages_max: 9, lease_ms_max: 99 };
@@ -47,7 +50,7 @@ proptest! {
         for (field, reply) in [
             ("copy", Reply::Metrics(vec![Measured { scope: "copy", labels, values: Vec::new() }])),
             ("name", Reply::Consumers(vec![ConsumerStatus { name: text.clone(), ..ConsumerStatus::default() }])),
-            ("peer", Reply::Pending(vec![PendingStatus { offset: 0, deliveries: 1, idle_ms: 0, state, error: None }])),
+            ("peer", Reply::Pending(vec![PendingStatus { offset: 0, deliveries: 1, idle_ms: 0, state, error: None, run: None }])),
         ] {
             let lines = encode(&LineCodec::new(LIMITS), &reply);
             let value = lines.split_whitespace().find_map(|word| word.strip_prefix(field)?.strip_prefix('=')).unwrap();

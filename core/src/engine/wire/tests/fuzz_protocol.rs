@@ -1,12 +1,15 @@
 //! Fuzz target for the line protocol. `cargo test` runs it as a plain test. `cargo bolero test -p plimsoll-core
 //! fuzz_protocol` runs the fuzzer.
 
-use crate::pieces;
-use crate::seeded;
-use plimsoll_core::format::frame::{self, Decoded, Kind, Salt};
-use plimsoll_core::format::message::Batch;
-use plimsoll_core::protocol::line::{LINE_BYTES_BESIDE_PAYLOAD, LineCodec};
-use plimsoll_core::protocol::{Content, Limits, Next, Publish, Request};
+use super::{decoding, seeded};
+use crate::engine::api::{BrokerCommand, Content, GroupCommand, Publish, QueueCommand, Request};
+use crate::engine::format::frame;
+use crate::engine::format::frame::{Decoded, Kind, Salt};
+use crate::engine::format::message::Batch;
+use crate::engine::wire::line::{LINE_BYTES_BESIDE_PAYLOAD, LineCodec};
+use crate::engine::wire::{Limits, Next};
+use alloc::vec;
+use alloc::vec::Vec;
 
 const PAYLOAD_BYTES_MAX: u32 = 24;
 const BATCH_BYTES_MAX: u32 = 60;
@@ -78,7 +81,7 @@ fn fuzz_protocol() {
             .flat_map(|byte| WORDS.get(usize::from(*byte)).map_or(vec![*byte], |word| word.to_vec()))
             .collect();
         let whole = decode(&stream, &[usize::MAX]);
-        let lengths: Vec<usize> = lengths.iter().map(|length| usize::from(*length) % 300 + 1).collect();
+        let lengths: Vec<usize> = lengths.iter().map(|length| usize::from(*length) % 300 + 1).chain([7]).collect();
         assert_eq!(decode(&stream, &lengths), whole);
         assert_eq!(decode(&stream, &[1]), whole);
     });
@@ -93,16 +96,18 @@ fn decode(stream: &[u8], lengths: &[usize]) -> Vec<Next> {
         lease_ms_max: 60_000,
     });
     let kept_max = (BATCH_BYTES_MAX + LINE_BYTES_BESIDE_PAYLOAD) as usize;
-    let found = pieces::decode(&mut codec, kept_max, stream, lengths);
+    let found = decoding::decode(&mut codec, kept_max, decoding::cut(stream, lengths));
     for next in &found {
         match next {
             Next::Request(Request::Publish(publish)) => check_publish(publish),
             Next::Request(Request::Transaction(transaction)) => {
-                assert!(!transaction.parts().is_empty());
-                for part in transaction.parts() {
+                assert!(!transaction.parts.is_empty());
+                for part in &transaction.parts {
                     match part {
                         Request::Publish(publish) => check_publish(publish),
-                        other => assert!(matches!(other, Request::Ack { .. } | Request::Confirm { .. }), "{other:?}"),
+                        Request::Group { command: GroupCommand::Ack { .. }, .. }
+                        | Request::Queue { command: QueueCommand::Confirm { .. }, .. } => {}
+                        other => panic!("a transaction with {other:?}"),
                     }
                 }
             }
@@ -110,15 +115,18 @@ fn decode(stream: &[u8], lengths: &[usize]) -> Vec<Next> {
                 Request::Publish(publish) => check_publish(publish),
                 other => panic!("a request without a reply: {other:?}"),
             },
-            Next::Request(Request::Read { from, max, .. }) => {
+            Next::Request(Request::Broker { command: BrokerCommand::Read { from, max, .. } }) => {
                 assert!((1..=100).contains(&from.len()) && *max >= 1);
             }
-            Next::Request(Request::Confirm { offsets, .. }) => assert!(!offsets.is_empty()),
-            Next::Request(Request::Reserve { max, lease_ms, .. }) => assert!(*max >= 1 && *lease_ms >= 1),
-            Next::Request(Request::Extend { lease_ms, .. }) => assert!(*lease_ms >= 1),
-            Next::Request(Request::Claim { claim, lease_ms, .. }) => assert!(claim.max >= 1 && *lease_ms >= 1),
-            Next::Request(Request::Pending { max, .. }) => assert!((1..=10_000).contains(max)),
-            Next::Refused(error) | Next::Broken(error) => {
+            Next::Request(Request::Queue { command, .. }) => match command {
+                QueueCommand::Confirm { offsets, .. } => assert!(!offsets.is_empty()),
+                QueueCommand::Reserve { max, lease_ms, .. } => assert!(*max >= 1 && *lease_ms != Some(0)),
+                QueueCommand::Extend { lease_ms, .. } => assert_ne!(*lease_ms, Some(0)),
+                QueueCommand::Claim { claim, lease_ms, .. } => assert!(claim.max >= 1 && *lease_ms >= 1),
+                QueueCommand::Pending { max, .. } => assert!((1..=10_000).contains(max)),
+                _ => {}
+            },
+            Next::Refused(error) | Next::RefusedTransaction(error) | Next::Broken(error) => {
                 // The longest one lists all verbs.
                 assert!(!error.sentence.contains(char::is_control) && error.sentence.len() < 600, "{error}");
             }
@@ -140,7 +148,7 @@ fn check_publish(publish: &Publish) {
 fn check_batch(batch: &Batch, id: Option<(u64, u32)>) {
     assert!((1..=BATCH_MESSAGES_MAX).contains(&batch.count()));
     let mut bytes = Vec::new();
-    frame::encode(&mut bytes, Salt(0), 7, 7, Kind::Batch as u8, 0, |out| batch.encode(out));
+    frame::encode(&mut bytes, Salt(0), 7, 7, Kind::PlainBatch as u8, 0, |out| batch.encode(out));
     let Decoded::Frame(frame) = frame::decode(&bytes, Salt(0)) else { panic!("a batch that can't be read back") };
     let messages: Vec<_> = frame.messages().expect("messages").collect();
     assert_eq!(messages.len(), batch.count() as usize);

@@ -1,4 +1,0 @@
-//! Released paths of what has moved.
-
-#[doc(hidden)]
-pub use crate::format::{journal, offset_file};
