@@ -2,7 +2,7 @@
 //! -p plimsoll-core fuzz_journal` runs the fuzzer.
 
 use crate::seeded;
-use plimsoll_core::engine::format::journal::{JournalState, Operation, PendingMessage};
+use plimsoll_core::format::journal::{JournalState, Operation, PendingMessage};
 
 /// Reads any bytes as operations of a journal. Either they are no operation, or the operation encodes to the same
 /// bytes. A checkpoint of the final state must give the same state again.

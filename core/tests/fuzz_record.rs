@@ -2,9 +2,9 @@
 //! runs the fuzzer.
 
 use crate::seeded;
-use plimsoll_core::engine::format::frame;
-use plimsoll_core::engine::format::frame::{Decoded, HEADER_BYTES, Kind, Salt};
-use plimsoll_core::engine::format::message::Message;
+use plimsoll_core::format::frame;
+use plimsoll_core::format::frame::{Decoded, HEADER_BYTES, Kind, Salt};
+use plimsoll_core::format::message::Message;
 
 /// The input becomes the payload of a frame with a valid checksum, so that the fuzzer gets past the checksum. The rest
 /// of the input then changes bytes of the frame.

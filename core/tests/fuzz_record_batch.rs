@@ -1,9 +1,9 @@
 //! Fuzz targets for compressed batches. `cargo bolero test -p plimsoll-core fuzz_record_batch::<name>` runs the fuzzer.
 
 use crate::seeded;
-use plimsoll_core::engine::format::compression::{Compression, Decoders};
-use plimsoll_core::engine::format::frame;
-use plimsoll_core::engine::format::frame::PREFIX_BYTES;
+use plimsoll_core::format::compression::{Compression, Decoders};
+use plimsoll_core::format::frame;
+use plimsoll_core::format::frame::PREFIX_BYTES;
 
 fn mutate(bytes: &mut [u8], changes: &[(u16, u8)]) {
     for (position, change) in changes {

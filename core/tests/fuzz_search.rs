@@ -4,9 +4,9 @@
 //! `cargo test` runs it as a plain test. `cargo bolero test -p plimsoll-core search` runs a coverage-guided fuzzer.
 
 use crate::seeded;
-use plimsoll_core::engine::format::frame;
-use plimsoll_core::engine::format::frame::{Decoded, Salt};
-use plimsoll_core::engine::format::search::{Evidence, FramePosition, Search, SearchOutcome, Work};
+use plimsoll_core::format::frame;
+use plimsoll_core::format::frame::{Decoded, Salt};
+use plimsoll_core::format::search::{Evidence, FramePosition, Search, SearchOutcome, Work};
 
 const SALT: Salt = Salt(0x5eed_0001);
 const POSITION: u64 = 4096;

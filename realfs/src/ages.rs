@@ -3,7 +3,7 @@
 
 use crate::{clock, letters};
 use plimsoll_client::{Client, Delivered, Error, Measured, Message};
-use plimsoll_core::engine::format::{job, layout};
+use plimsoll_core::format::{job, layout};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 

@@ -1,6 +1,6 @@
 //! What the program supplies to the core for compressed batches: the decoder and the encoder of libzstd.
 
-use plimsoll_core::engine::format::compression::{Decoders, Encoder, ZstdDecoder, ZstdEncoder};
+use plimsoll_core::format::compression::{Decoders, Encoder, ZstdDecoder, ZstdEncoder};
 use std::cell::RefCell;
 use zstd_safe::{CCtx, CParameter, DCtx, InBuffer, OutBuffer};
 
@@ -78,7 +78,7 @@ fn room_after(out: &mut Vec<u8>) -> OutBuffer<'_, Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::engine::format::compression::{Compression, DecompressError, Decompressed};
+    use plimsoll_core::format::compression::{Compression, DecompressError, Decompressed};
     use proptest::collection::vec;
     use proptest::prelude::*;
     use proptest::sample::{Index, select};

@@ -11,7 +11,7 @@ use plimsoll_client::{BrokerError, Client, Code, Error, Failed, Message, Positio
 use std::ops::Range;
 
 /// The work queue on the topic of dead letters.
-pub(crate) const GROUP: &str = plimsoll_core::engine::scripts::REDRIVE_QUEUE;
+pub(crate) const GROUP: &str = plimsoll_core::scripts::REDRIVE_QUEUE;
 /// The most letters that one REDRIVE takes.
 const AT_ONCE: u64 = 100;
 

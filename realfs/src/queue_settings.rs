@@ -1,6 +1,6 @@
 //! The settings of a work queue, as the command line and HTTP show and compare them.
 
-use plimsoll_core::engine::queue_settings::QUEUE_SETTINGS;
+use plimsoll_core::queue_settings::QUEUE_SETTINGS;
 
 /// Completes the reply to CONFIGURE, which lists the later settings only if they are used. Their order is that of the
 /// table, and those of a newer broker come last.

@@ -2,7 +2,7 @@
 
 use crate::clock;
 use plimsoll_client::SeekTo;
-use plimsoll_core::engine::format::job;
+use plimsoll_core::format::job;
 
 /// The clocks of the client and the broker may differ by so much.
 const SKEW_MS: i64 = 60_000;

@@ -1,9 +1,9 @@
 //! `verify`, `repair` and `dump`, the real binary, on data directories that the broker made on an in-memory disk.
 
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::format::frame::{Kind, Salt};
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::{frame, layout};
+use plimsoll_core::config::Config;
+use plimsoll_core::format::frame::{Kind, Salt};
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::{frame, layout};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

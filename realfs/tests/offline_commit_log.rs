@@ -1,7 +1,7 @@
 //! The commands that need no broker, on a directory whose commit log has what the files of the topics lack.
 
 use crate::offline::{flip, plimsoll, verify, written};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::harness::Harness;
 use serde_json::{Value, json};
 use std::fs;

@@ -1,7 +1,7 @@
 //! The commands that need no broker, on a directory with compressed batches.
 
 use crate::offline::{flip, plimsoll, verify, written};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::harness::Harness;
 use plimsoll_sim::kafka::compression::{GZIP, ZSTD};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};

@@ -1,8 +1,8 @@
 //! The commands that need no broker, on a directory with Kafka's transactions (P24).
 
 use crate::offline::{plimsoll, verify, written};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::format::{frame, layout};
+use plimsoll_core::config::Config;
+use plimsoll_core::format::{frame, layout};
 use plimsoll_sim::harness::Harness;
 use plimsoll_sim::kafka::compression::NONE;
 use plimsoll_sim::kafka::records::Record;

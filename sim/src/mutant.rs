@@ -8,11 +8,11 @@ use crate::copies::mutant::CopyMutant;
 use crate::disk::EffectKind;
 use crate::notice::Notice;
 use crate::paths;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, Outcome, ReplyPart};
-use plimsoll_core::engine::format::frame::{self, Decoded, LogId, Salt};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::watermark::{self, Slot};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, Outcome, ReplyPart};
+use plimsoll_core::format::frame::{self, Decoded, LogId, Salt};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::watermark::{self, Slot};
 #[cfg(feature = "planted")]
 use plimsoll_core::planted::Planted;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,6 @@
 //! What the lines that the broker prints for the operator mean to the simulator.
 
-use plimsoll_core::engine::effect::Report;
+use plimsoll_core::effect::Report;
 
 /// The meaning of a line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,6 +1,6 @@
 //! Passwords in the simulator. The hash of a password is the password itself behind a `$`.
 
-use plimsoll_core::engine::secret::Secret;
+use plimsoll_core::secret::Secret;
 
 /// The hash of a password.
 pub fn hash(password: &str) -> Secret {

@@ -1,7 +1,7 @@
-//! What a path in the data directory names. [`plimsoll_core::engine::format::layout`] spells the paths; the simulator
+//! What a path in the data directory names. [`plimsoll_core::format::layout`] spells the paths; the simulator
 //! recognises them.
 
-use plimsoll_core::engine::format::layout::{self, LOG_SUFFIX, TMP};
+use plimsoll_core::format::layout::{self, LOG_SUFFIX, TMP};
 
 /// Whether this belongs to the snapshot of a backup.
 pub(crate) fn is_in_snapshot(path: &str) -> bool {

@@ -7,11 +7,11 @@ use crate::disk::{EXT4, Options, Seeded, SimDisk};
 use crate::driver::START_TIME;
 use crate::driver::process::Process;
 use bytes::Bytes;
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::api::{ByLevel, Level};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, EffectId};
-use plimsoll_core::engine::event::Event;
+use plimsoll_core::access::Identity;
+use plimsoll_core::api::{ByLevel, Level};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, EffectId};
+use plimsoll_core::event::Event;
 
 /// Messages of one level.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -1,9 +1,9 @@
 //! Who may do what (P14): every request with every right, signing in, and what the operator is told about it.
 
 use crate::common::{plain, reports, started};
-use plimsoll_core::engine::access::{Identity, Right, Rights, User, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect};
+use plimsoll_core::access::{Identity, Right, Rights, User, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect};
 use plimsoll_sim::harness::Harness;
 use plimsoll_sim::passwords;
 

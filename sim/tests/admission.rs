@@ -2,9 +2,9 @@
 
 use crate::common::{plain, started};
 use crate::kafka_client::request;
-use plimsoll_core::engine::access::{Identity, Right, Rights, User, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::access::{Identity, Right, Rights, User, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::harness::Harness;
 use plimsoll_sim::passwords;
 use serde_json::json;

@@ -3,10 +3,10 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
-use plimsoll_core::engine::format::frame;
-use plimsoll_core::engine::format::frame::{Decoded, Kind};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::format::frame;
+use plimsoll_core::format::frame::{Decoded, Kind};
 use plimsoll_sim::harness::Harness;
 
 /// A PUBB request with these messages.

@@ -3,9 +3,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, IoErrorKind};
+use plimsoll_core::api::Level;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, IoErrorKind};
 
 /// Fails for a level that is in the table and whose mark nothing moves. `copies.rs` tests those that need copies.
 #[test]

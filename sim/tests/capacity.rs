@@ -3,10 +3,10 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
-use plimsoll_core::engine::format::frame::OVERHEAD_BYTES;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::format::frame::OVERHEAD_BYTES;
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
 use proptest::prelude::*;
 

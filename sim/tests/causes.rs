@@ -1,9 +1,9 @@
 //! An error names its cause in a field, but only to a connection that has asked for that.
 
 use crate::common::{plain, started};
-use plimsoll_core::engine::access::{Rights, User, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::access::{Rights, User, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::harness::Harness;
 use plimsoll_sim::passwords;
 

@@ -3,10 +3,10 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, HaltKind};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::settings::{Setting, Settings};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, HaltKind};
+use plimsoll_core::format::layout;
+use plimsoll_core::settings::{Setting, Settings};
 use plimsoll_sim::harness::Harness;
 
 /// Small segments, and a start that reads no closed one that it need not read. A message takes about 1 KiB.

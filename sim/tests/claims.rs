@@ -3,17 +3,17 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::Effect;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
 
 /// A broker with two connections, whose default topic has the messages `0`, `1` and `2`.
-fn with_messages() -> (Harness, [plimsoll_core::engine::effect::ConnectionId; 2]) {
+fn with_messages() -> (Harness, [plimsoll_core::effect::ConnectionId; 2]) {
     with_messages_and(plain())
 }
 
-fn with_messages_and(config: Config) -> (Harness, [plimsoll_core::engine::effect::ConnectionId; 2]) {
+fn with_messages_and(config: Config) -> (Harness, [plimsoll_core::effect::ConnectionId; 2]) {
     let mut h = started(config);
     let clients = [h.connect(), h.connect()];
     (0..3).for_each(|value| drop(h.ask(clients[0], format!("PUB DURABLE {value}\n").as_bytes())));

@@ -4,8 +4,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, HaltKind, IoErrorKind};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, HaltKind, IoErrorKind};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 
 pub(crate) fn tx(body: &str) -> String {

@@ -4,9 +4,9 @@ mod gaps;
 
 use crate::common::{HUNDRED, small};
 use crate::kafka_client::{Kafka, record};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect};
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Vandal};
 use plimsoll_sim::kafka::records::{self, Record};

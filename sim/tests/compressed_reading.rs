@@ -4,10 +4,10 @@
 use crate::common::{plain, salt, segment};
 use crate::kafka_client::{Kafka, at, only_partition, record};
 use crate::streams::resp;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect};
-use plimsoll_core::engine::format::frame::Decoded;
-use plimsoll_core::engine::format::{frame, record_batch};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect};
+use plimsoll_core::format::frame::Decoded;
+use plimsoll_core::format::{frame, record_batch};
 use plimsoll_sim::kafka::compression::{GZIP, LZ4, NONE, SNAPPY, ZSTD};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};

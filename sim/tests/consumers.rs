@@ -3,9 +3,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::access::{Right, Rights, User, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::access::{Right, Rights, User, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::harness::Harness;
 use plimsoll_sim::passwords;
 
@@ -51,9 +51,7 @@ fn p15_what_is_still_being_read_for_a_named_consumer_is_free_when_the_connection
     let mut h = with_messages(plain());
     let client = named(&mut h, "w1");
     h.ask(client, b"RESERVE q 1 0 1000\nABORT q 0\n");
-    h.hold(|effect, path| {
-        matches!(effect, plimsoll_core::engine::effect::Effect::Read { .. }) && path.contains("/log/")
-    });
+    h.hold(|effect, path| matches!(effect, plimsoll_core::effect::Effect::Read { .. }) && path.contains("/log/"));
     h.send(client, b"RESERVE q 1 0 100000\n");
     let is_read_from_disk = h.held() > 0;
     h.disconnect(client);

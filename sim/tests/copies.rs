@@ -1,9 +1,9 @@
 //! A broker with copies on other disks. `plimsoll_sim::copies` does the same with everything that a seed can think of.
 
 use crate::kafka_client::{at, request};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, EffectId, FileId};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId, FileId};
 use plimsoll_sim::copies::{Condition, Ended, Machine, Reach, Store};
 use plimsoll_sim::disk::{Choices, Options, POSIX, Replay, Seeded};
 use serde_json::json;

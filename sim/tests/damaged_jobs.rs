@@ -4,7 +4,7 @@ use crate::common::{plain, reports};
 use crate::kafka_client::{Kafka, only_partition};
 use crate::kafka_share_groups::Member;
 use crate::streams::{resp, told};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::codes::CORRUPT_MESSAGE;
 use plimsoll_sim::kafka::wire::Parts;
 use serde_json::json;

@@ -3,9 +3,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::IoErrorKind;
-use plimsoll_core::engine::settings::{Setting, Settings};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::IoErrorKind;
+use plimsoll_core::settings::{Setting, Settings};
 use plimsoll_sim::harness::Harness;
 use std::cell::Cell;
 
@@ -206,7 +206,7 @@ fn p7_the_broker_refuses_to_start_with_a_damaged_file_of_producers() {
     }
 }
 
-/// Crash story: *the segment that was divided* (`core/src/engine/log/retention.rs`).
+/// Crash story: *the segment that was divided* (`core/src/log/retention.rs`).
 #[test]
 fn p16_what_recovery_cuts_off_is_remembered() {
     let config = Config { copy_whole_bytes_max: 0, ..with(&[(Setting::FlushIntervalMs, 100_000)]) };

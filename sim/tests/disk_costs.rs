@@ -2,8 +2,8 @@
 
 use crate::commit_log::tx;
 use crate::common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind, ZEROED_BYTES_MAX};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind, ZEROED_BYTES_MAX};
 use plimsoll_sim::harness::Harness;
 
 fn config() -> Config {

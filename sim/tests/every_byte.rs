@@ -8,10 +8,10 @@ use crate::common;
 use crate::common::repairer_that_aborts;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::HaltKind;
-use plimsoll_core::engine::format::frame::Decoded;
-use plimsoll_core::engine::format::{frame, layout};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::HaltKind;
+use plimsoll_core::format::frame::Decoded;
+use plimsoll_core::format::{frame, layout};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

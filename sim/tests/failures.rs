@@ -4,8 +4,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, HaltKind, IoErrorKind};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, HaltKind, IoErrorKind};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 
 /// A directory after a kill, with a topic, a group, and the leftovers of interrupted steps.

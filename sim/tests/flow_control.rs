@@ -3,8 +3,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect};
 use plimsoll_sim::harness::Harness;
 
 /// Sends this many publishes of one letter, so that as many requests of the client have no reply.

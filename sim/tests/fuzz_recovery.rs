@@ -6,9 +6,9 @@
 use crate::{common, seeded};
 
 use common::*;
-use plimsoll_core::engine::effect::HaltKind;
-use plimsoll_core::engine::format::frame;
-use plimsoll_core::engine::format::frame::{Kind, Salt};
+use plimsoll_core::effect::HaltKind;
+use plimsoll_core::format::frame;
+use plimsoll_core::format::frame::{Kind, Salt};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 
 #[test]

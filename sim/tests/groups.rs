@@ -3,8 +3,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
 
 fn is_store(effect: &Effect, path: &str) -> bool {
     matches!(effect, Effect::ForceDir { .. }) && path.ends_with("groups")

@@ -1,9 +1,9 @@
 //! P16: what a text as the id of a job means, when it is free again, and when it expires.
 
 use crate::common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::format::producers::id_of_text;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::Config;
+use plimsoll_core::format::producers::id_of_text;
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
 
 const REUSED: &str = "has this id, and another key or value";

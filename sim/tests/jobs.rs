@@ -3,10 +3,10 @@
 use crate::common::repairer_that_aborts;
 use crate::common::{HUNDRED, in_place, plain, reports, run_tool, small_with, started};
 use crate::kafka_client::Kafka;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::damage::repair::Repair;
-use plimsoll_core::engine::effect::ConnectionId;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::Config;
+use plimsoll_core::damage::repair::Repair;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
 use serde_json::json;
 

@@ -2,10 +2,10 @@
 
 use crate::common::{HUNDRED, is_log_force, plain, publish, small};
 use crate::kafka_client::{Kafka, at, only_partition, produce, record, request, result};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{CopyId, Effect};
-use plimsoll_core::engine::format::layout::KAFKA_COMMITS;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{CopyId, Effect};
+use plimsoll_core::format::layout::KAFKA_COMMITS;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX, Replay};
 use plimsoll_sim::harness::NaiveDisk;

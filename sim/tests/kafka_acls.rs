@@ -3,10 +3,10 @@
 use crate::common::plain;
 use crate::kafka_client::{Kafka, at, only_partition, request};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId};
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, SimDisk, Vandal};
 use plimsoll_sim::harness::NaiveDisk;

@@ -2,8 +2,8 @@
 
 use crate::common::{plain, reports};
 use crate::kafka_client::{Kafka, at, only_partition, record};
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::records::{self, ANYBODY};
 use plimsoll_sim::kafka::schema::APIS;
 use plimsoll_sim::kafka::wire::{self, Parts};

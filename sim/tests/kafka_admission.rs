@@ -3,10 +3,10 @@
 use crate::common::plain;
 use crate::kafka_client::{Kafka, at, only_partition, produce, record, result};
 use crate::kafka_configs::{alter, created};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::Effect;
-use plimsoll_core::engine::format::frame;
-use plimsoll_core::engine::format::frame::{HEADER_BYTES, OVERHEAD_BYTES};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
+use plimsoll_core::format::frame;
+use plimsoll_core::format::frame::{HEADER_BYTES, OVERHEAD_BYTES};
 use plimsoll_sim::kafka::codes::{INVALID_RECORD, MESSAGE_TOO_LARGE, OUT_OF_ORDER_SEQUENCE_NUMBER};
 use plimsoll_sim::kafka::compression::{GZIP, LZ4, NONE, ZSTD, compress};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record, compressed};

@@ -12,11 +12,11 @@ mod state;
 
 use allocation_counter::{AllocationInfo, measure};
 use bytes::Bytes;
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId, Outcome, ReplyPart};
-use plimsoll_core::engine::event::{Event, Now, RECEIVED_BYTES_MAX};
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::broker::Broker;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Outcome, ReplyPart};
+use plimsoll_core::event::{Event, Now, RECEIVED_BYTES_MAX};
 use plimsoll_sim::disk::Seeded;
 use plimsoll_sim::harness::NaiveDisk;
 use plimsoll_sim::kafka::compression::LZ4;

@@ -1,9 +1,9 @@
 //! A Kafka client for scripted tests, and a line client beside it.
 
 use crate::common::{self, started};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect};
-use plimsoll_core::engine::format::layout::KAFKA_COMMITS;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect};
+use plimsoll_core::format::layout::KAFKA_COMMITS;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};

@@ -2,8 +2,8 @@
 
 use crate::common::plain;
 use crate::kafka_client::Kafka;
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::codes::{GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED};
 use plimsoll_sim::kafka::wire::{self, Parts};
 use serde_json::{Value, json};

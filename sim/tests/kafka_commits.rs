@@ -3,10 +3,10 @@
 use crate::common::repairer_that_aborts;
 use crate::common::{HUNDRED, in_place, plain, publish, reports, run_tool, small};
 use crate::kafka_client::{Kafka, at, only_partition, request, result};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::layout::KAFKA_COMMITS;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::layout::KAFKA_COMMITS;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use plimsoll_sim::kafka::wire::{Parts, from_bytes};
 use serde_json::json;

@@ -6,7 +6,7 @@ use crate::fuzz_kafka::{furnished, mutate};
 use crate::kafka_admission::fetched;
 use crate::kafka_client::{Kafka, only_partition, produce, result};
 use crate::seeded;
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 

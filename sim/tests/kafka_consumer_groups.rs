@@ -3,9 +3,9 @@
 use crate::common::{is_log_force, plain, reports};
 use crate::kafka_client::{Kafka, at, only_partition, request};
 use crate::kafka_members::take_written_bytes;
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX};
 use plimsoll_sim::kafka::codes::*;

@@ -2,9 +2,9 @@
 
 use crate::common::plain;
 use crate::kafka_client::{Kafka, at, only_partition, record, request};
-use plimsoll_core::engine::access::{Identity, Right, Rights, User, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::access::{Identity, Right, Rights, User, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::disk::Seeded;
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::records;

@@ -2,10 +2,10 @@
 
 use crate::common::{plain, reports, small};
 use crate::kafka_client::{Kafka, at, only_partition, record, request, result};
-use plimsoll_core::engine::access::{Identity, Right, Rights, User, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::access::{Identity, Right, Rights, User, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX};
 use plimsoll_sim::kafka::codes::*;

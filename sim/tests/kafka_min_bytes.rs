@@ -2,8 +2,8 @@
 
 use crate::common::plain;
 use crate::kafka_client::{Kafka, record, request};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect};
 use plimsoll_sim::kafka::codes::UNKNOWN_TOPIC_OR_PARTITION;
 use plimsoll_sim::kafka::records;
 use plimsoll_sim::kafka::wire::Parts;

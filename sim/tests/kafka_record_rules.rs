@@ -4,7 +4,7 @@ use crate::common::{plain, small};
 use crate::kafka_client::{Kafka, at, only_partition, produce, record};
 use crate::kafka_compression::pack;
 use crate::kafka_configs::{INVALID_CONFIG, alter, created};
-use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::effect::Effect;
 use plimsoll_sim::kafka::codes::{INVALID_RECORD, MESSAGE_TOO_LARGE, OUT_OF_ORDER_SEQUENCE_NUMBER};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::Parts;

@@ -2,8 +2,8 @@
 
 use crate::common::{is_log_force, plain, publish, reports, small};
 use crate::kafka_client::{Kafka, at, only_partition, record, request};
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::records;
 use plimsoll_sim::kafka::wire::Parts;

@@ -3,8 +3,8 @@
 use crate::common::{plain, reports};
 use crate::kafka_client::{Kafka, record, request};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use plimsoll_core::engine::access::{Identity, Right, Rights, User, Users};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::access::{Identity, Right, Rights, User, Users};
+use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::records::{self, ANYBODY};
 use plimsoll_sim::kafka::wire::{self, Parts};
 use plimsoll_sim::passwords;

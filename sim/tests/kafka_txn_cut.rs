@@ -3,7 +3,7 @@
 use crate::common::{HUNDRED, plain, reports};
 use crate::kafka_client::{Kafka, at, record, request};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::codes::PRODUCER_FENCED;
 use plimsoll_sim::kafka::compression::NONE;
 use serde_json::json;

@@ -4,8 +4,8 @@ use crate::common::{HUNDRED, fail_while, is_log_force, is_reserve, plain, report
 use crate::kafka_client::{Kafka, record, request};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer, READ_UNCOMMITTED};
 use crate::kafka_txn_read::{ids, redis};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind};
 use plimsoll_sim::disk::{Options, POSIX, Seeded, SimDisk};
 use plimsoll_sim::harness::NaiveDisk;
 use plimsoll_sim::kafka::compression::NONE;

@@ -4,7 +4,7 @@ use crate::common::{plain, reports};
 use crate::kafka_client::{Kafka, at, only_partition, record, request, result};
 use crate::kafka_configs::alter;
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer, READ_COMMITTED, READ_UNCOMMITTED};
-use plimsoll_core::engine::access::{Identity, Users};
+use plimsoll_core::access::{Identity, Users};
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::compression::{GZIP, LZ4, NONE, SNAPPY, ZSTD, compress};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Marker, Record};

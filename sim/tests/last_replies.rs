@@ -3,7 +3,7 @@
 use crate::common::{is_log_force, plain, started};
 use crate::kafka_client::{Kafka, at, produce, record, request};
 use crate::kafka_txn_client::ABORT;
-use plimsoll_core::engine::effect::IoErrorKind;
+use plimsoll_core::effect::IoErrorKind;
 use plimsoll_sim::kafka::compression::NONE;
 use plimsoll_sim::kafka::records::{self, ANYBODY};
 use serde_json::json;

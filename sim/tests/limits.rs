@@ -1,7 +1,7 @@
 //! The operator learns that the broker refuses requests for a limit (P13).
 
 use crate::common::{ask, plain, reports, started};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::harness::Harness;
 
 fn metric(h: &mut Harness, limit: &str) -> String {

@@ -3,8 +3,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect};
 use plimsoll_sim::harness::Harness;
 
 /// A quarter of the budget: what all clients may take together.

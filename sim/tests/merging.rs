@@ -1,9 +1,9 @@
 //! Merging: the files of a compacted or packed topic follow from its bytes, not from its rolls (P9, P12, P13, P20).
 
 use crate::common::{plain, segments, started};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect};
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 use plimsoll_sim::harness::Harness;

@@ -3,7 +3,7 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::harness::Harness;
 
 /// The value of a metric, and the line that it is in.

@@ -11,7 +11,7 @@ mod single_fault;
 mod transactions;
 mod witnesses;
 
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_core::planted::Planted;
 use plimsoll_sim::batch;
 use plimsoll_sim::enumerate::{Settings, WORKLOADS, enumerate, replay};

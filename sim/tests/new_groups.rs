@@ -2,9 +2,9 @@
 
 use crate::common::{publish, reports, small, small_with};
 use crate::kafka_client::Kafka;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::Effect;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
+use plimsoll_core::settings::Setting;
 use serde_json::json;
 
 const PLACEHOLDER: &str = "topics/t/groups/slow.new";

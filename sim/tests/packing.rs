@@ -3,8 +3,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, IoErrorKind};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, IoErrorKind};
 use plimsoll_sim::harness::Harness;
 
 fn small() -> Config {

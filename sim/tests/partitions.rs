@@ -2,10 +2,10 @@
 
 use crate::common::{plain, small_with};
 use crate::kafka_client::Kafka;
-use plimsoll_core::engine::access::{Right, Rights, User, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::access::{Right, Rights, User, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 use plimsoll_sim::passwords;

@@ -3,7 +3,7 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, IoErrorKind};
+use plimsoll_core::effect::{ConnectionId, Effect, IoErrorKind};
 use plimsoll_sim::harness::Harness;
 
 const TOML: &str = "topics/t/topic.toml";

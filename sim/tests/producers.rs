@@ -2,7 +2,7 @@
 
 use crate::common::{plain, reports};
 use crate::kafka_client::{Kafka, record};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::codes::OUT_OF_ORDER_SEQUENCE_NUMBER;
 use plimsoll_sim::kafka::records;
 

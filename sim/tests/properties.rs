@@ -4,10 +4,10 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::HaltKind;
-use plimsoll_core::engine::format::topic_file::{TopicToml, check_data_format};
-use plimsoll_core::engine::format::watermark::Watermark;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::HaltKind;
+use plimsoll_core::format::topic_file::{TopicToml, check_data_format};
+use plimsoll_core::format::watermark::Watermark;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use proptest::prelude::*;
 

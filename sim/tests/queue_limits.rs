@@ -1,7 +1,7 @@
 //! The `concurrency` and the `rate` of a work queue hold for all its partitions and consumers together (P26).
 
 use crate::common::{plain, started};
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::harness::Harness;
 
 struct Shop(Harness);

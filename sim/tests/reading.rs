@@ -3,10 +3,10 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, IoErrorKind};
-use plimsoll_core::engine::format::frame;
-use plimsoll_core::engine::format::frame::{Kind, Salt};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, IoErrorKind};
+use plimsoll_core::format::frame;
+use plimsoll_core::format::frame::{Kind, Salt};
 use plimsoll_sim::harness::Harness;
 
 /// No messages are kept in memory, so that each read is visible.

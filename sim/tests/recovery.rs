@@ -3,16 +3,16 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, Halt, HaltKind, IoErrorKind};
-use plimsoll_core::engine::event::Event;
-use plimsoll_core::engine::format::frame::Kind;
-use plimsoll_core::engine::format::offset_file::encode_offset;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::watermark::{Slot, Watermark};
-use plimsoll_core::engine::format::{frame, watermark};
-use plimsoll_core::engine::recovery::Inspector;
-use plimsoll_core::engine::recovery::inspect::{Conclusion, DirectoryInspection, FirstInvalid, conclude};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, Halt, HaltKind, IoErrorKind};
+use plimsoll_core::event::Event;
+use plimsoll_core::format::frame::Kind;
+use plimsoll_core::format::offset_file::encode_offset;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::watermark::{Slot, Watermark};
+use plimsoll_core::format::{frame, watermark};
+use plimsoll_core::recovery::Inspector;
+use plimsoll_core::recovery::inspect::{Conclusion, DirectoryInspection, FirstInvalid, conclude};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::cell::Cell;
 use std::collections::BTreeSet;

@@ -1,10 +1,10 @@
 //! REDRIVE: dead letters come back for all readers, once (P6, P14, P16).
 
 use crate::common::plain;
-use plimsoll_core::engine::access::{Right, Rights, User, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::access::{Right, Rights, User, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 use plimsoll_sim::passwords;

@@ -4,8 +4,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::Config;
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
 
 /// The reports about configurations, and the one at the end of the start.

@@ -5,13 +5,13 @@ use crate::common;
 use crate::common::repairer_that_aborts;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::damage::repair::{GroupOffset, Healed, Options, Repair};
-use plimsoll_core::engine::effect::{Effect, EffectId, FileId, HaltKind, IoErrorKind};
-use plimsoll_core::engine::event::Event;
-use plimsoll_core::engine::format::copies_file::Membership;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::offset_file::encode_offset;
+use plimsoll_core::config::Config;
+use plimsoll_core::damage::repair::{GroupOffset, Healed, Options, Repair};
+use plimsoll_core::effect::{Effect, EffectId, FileId, HaltKind, IoErrorKind};
+use plimsoll_core::event::Event;
+use plimsoll_core::format::copies_file::Membership;
+use plimsoll_core::format::layout;
+use plimsoll_core::format::offset_file::encode_offset;
 use plimsoll_sim::disk::{self, Fault, POSIX, Seeded, SimDisk, Vandal};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::collections::VecDeque;
@@ -450,7 +450,7 @@ fn a_repaired_directory_stands_behind_its_copies() {
 #[test]
 fn a_search_for_missing_partitions_fails_if_it_cannot_list_the_topics() {
     let mut h = started(plain());
-    let (mut tool, mut effects) = (plimsoll_core::engine::recovery::missing_partitions(), Vec::new());
+    let (mut tool, mut effects) = (plimsoll_core::recovery::missing_partitions(), Vec::new());
     assert_eq!(tool.handle(h.now(), Event::Start, &mut effects), None);
     let (id, list) = effects.pop().expect("it lists the topics");
     let result = h.disk.fail(&list, IoErrorKind::Other);

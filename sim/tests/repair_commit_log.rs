@@ -3,13 +3,13 @@
 use crate::common::repairer_that_aborts;
 use crate::common::*;
 use crate::repair::{Trouble, files_of, repair_until, repaired, settled};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::damage::repair::{GroupOffset, Options, Repair};
-use plimsoll_core::engine::effect::Effect;
-use plimsoll_core::engine::format::frame::Decoded;
-use plimsoll_core::engine::format::layout::COMMIT_LOG;
-use plimsoll_core::engine::format::{frame, layout};
-use plimsoll_core::engine::recovery::Inspector;
+use plimsoll_core::config::Config;
+use plimsoll_core::damage::repair::{GroupOffset, Options, Repair};
+use plimsoll_core::effect::Effect;
+use plimsoll_core::format::frame::Decoded;
+use plimsoll_core::format::layout::COMMIT_LOG;
+use plimsoll_core::format::{frame, layout};
+use plimsoll_core::recovery::Inspector;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 
 const GROUP: &str = "topics/a/groups/g.offset";

@@ -2,7 +2,7 @@
 
 use crate::common::{fail_while, is_log_write, plain, reports};
 use crate::kafka_client::Kafka;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
+use plimsoll_core::effect::{Effect, IoErrorKind};
 
 const MINUTE: u64 = 60_000;
 const HOUR: u64 = 60 * MINUTE;

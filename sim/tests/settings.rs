@@ -4,9 +4,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
-use plimsoll_core::engine::settings::{SETTINGS, Setting};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::settings::{SETTINGS, Setting};
 use plimsoll_sim::harness::Harness;
 
 const TOML: &str = "topics/t/topic.toml";

@@ -3,10 +3,10 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
-use plimsoll_core::engine::format::sidecar::Sidecar;
-use plimsoll_core::engine::format::{layout, sidecar};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::format::sidecar::Sidecar;
+use plimsoll_core::format::{layout, sidecar};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 
 const DIR: &str = "topics/default";

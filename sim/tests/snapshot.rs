@@ -4,9 +4,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, IoErrorKind};
-use plimsoll_core::engine::settings::Setting::{PackBelow, RetainConsumed};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, IoErrorKind};
+use plimsoll_core::settings::Setting::{PackBelow, RetainConsumed};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 
 const MADE: &str = "SNAPSHOT /data/snapshot\n";

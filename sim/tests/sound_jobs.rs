@@ -2,7 +2,7 @@
 
 use crate::common::{is_log_force, plain};
 use crate::kafka_client::Kafka;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 
 const JOBS: usize = 30;
 

@@ -3,9 +3,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, IoErrorKind};
-use plimsoll_core::engine::format::frame::PADDING_BYTES_MIN;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, IoErrorKind};
+use plimsoll_core::format::frame::PADDING_BYTES_MIN;
 use plimsoll_sim::harness::Harness;
 
 /// The chunks of space that were reserved: position and length.

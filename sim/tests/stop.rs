@@ -3,8 +3,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, HaltKind, IoErrorKind};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, HaltKind, IoErrorKind};
 use plimsoll_sim::harness::Harness;
 
 fn is_slot_force_of_default(effect: &Effect, path: &str) -> bool {

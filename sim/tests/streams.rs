@@ -4,11 +4,11 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect};
-use plimsoll_core::engine::format::names;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect};
+use plimsoll_core::format::names;
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
 
 /// Commands with `; ` between them.
@@ -104,7 +104,7 @@ fn p2_after_a_crash_in_any_step_of_del_no_id_is_used_again() {
 fn p11_del_goes_on_if_the_end_of_its_stream_has_no_room_yet() {
     let (mut h, [client, ..]) = connected(plain());
     ask(&mut h, client, "XADD s * n a");
-    h.fail_next(|_, path| path == "topics/.streams.tmp", plimsoll_core::engine::effect::IoErrorKind::NoSpace);
+    h.fail_next(|_, path| path == "topics/.streams.tmp", plimsoll_core::effect::IoErrorKind::NoSpace);
     assert_eq!((ask(&mut h, client, "DEL s"), h.unfired_failures()), (":1".into(), 0));
     h.kill_and_restart(plain());
     let client = h.connect();

@@ -3,8 +3,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
 use plimsoll_sim::harness::Harness;
 
 const MIB: u64 = 1 << 20;

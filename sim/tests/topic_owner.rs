@@ -4,14 +4,14 @@ use crate::common::{fail_while, plain, reports, run_tool};
 use crate::kafka_client::Kafka;
 use crate::partitions::{ask, crash_at_every_effect, start};
 use crate::repair::repaired;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::damage::repair::Options;
-use plimsoll_core::engine::effect::{Effect, EffectId, FileId, HaltKind, IoErrorKind};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::recovery::Inspector;
-use plimsoll_core::engine::settings::{Setting, Settings};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::damage::repair::Options;
+use plimsoll_core::effect::{Effect, EffectId, FileId, HaltKind, IoErrorKind};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::recovery::Inspector;
+use plimsoll_core::settings::{Setting, Settings};
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{self, POSIX, Seeded, SimDisk, Vandal};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
@@ -637,7 +637,7 @@ fn p8_no_crash_in_a_creation_or_deletion_makes_a_topic_look_vanished() {
     for (before, line) in [(&[][..], "CREATE @t"), (&["CREATE @t"], "DELETE @t")] {
         crash_at_every_effect(before, line, |machine, _| {
             let has_topic = !ask(machine, "SETTINGS @t").starts_with("ERR NO_TOPIC ");
-            let disk = machine.content_of(plimsoll_core::engine::effect::CopyId(0));
+            let disk = machine.content_of(plimsoll_core::effect::CopyId(0));
             assert_eq!(disk.read_file("topics/.known.tmp/t").is_some(), has_topic, "{line}");
         });
     }

@@ -4,8 +4,8 @@ use crate::commit_log::tx;
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::harness::Harness;
 
 /// A worker that has reserved offset 0 in the queue `q`, and has fetched it in the group `g`.

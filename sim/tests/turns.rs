@@ -3,8 +3,8 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, ReplyPart};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, ReplyPart};
 use plimsoll_sim::harness::Harness;
 
 /// One client sends `requests`, and at the same time another one sends a PING. Returns how many bytes the first one had been sent

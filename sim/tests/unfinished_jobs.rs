@@ -1,8 +1,8 @@
 //! P12: the broker's default retention spares unfinished jobs, and a topic's own setting tells of those that it takes.
 
 use crate::common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::Config;
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
 
 /// The queue `q` has ten jobs, three in each segment.

@@ -3,9 +3,9 @@
 use crate::common;
 
 use common::*;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
-use plimsoll_core::engine::format::watermark;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::format::watermark;
 use plimsoll_sim::harness::Harness;
 
 #[test]

@@ -3,7 +3,7 @@
 
 use crate::corruption::flip;
 use crate::rig::{Run, compare, events, frame_bytes};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{injecting_binary, serve};
 use plimsoll_tests::{contents, files};
 use std::fs;

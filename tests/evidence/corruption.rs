@@ -1,7 +1,7 @@
 //! Damage below the durable watermark: the start is refused and says where the damage is, and no byte is changed (P7).
 
 use crate::rig::{Run, events, frame_bytes};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::{contents, files};
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;

@@ -1,7 +1,7 @@
 //! Crashes of the process between two effects, at each place where this makes a difference to a client.
 
 use crate::rig::{Run, events, frame_bytes};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::Broker;
 use plimsoll_tests::{contents, files};
 use std::fs;

@@ -4,7 +4,7 @@
 //! fail, they also come from the kernel.
 
 use crate::rig::{Run, Talk, compare, events};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, injecting_binary, serve};
 use plimsoll_tests::mount::{Image, Mounted, room};
 use plimsoll_tests::{contents, files};

@@ -1,7 +1,7 @@
 //! P15: a message of a work queue belongs to one consumer at a time, and is done when its confirmation was answered.
 
 use crate::rig::Run;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection};
 use plimsoll_tests::files;
 use plimsoll_tests::work::{self, Plan};

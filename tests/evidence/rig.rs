@@ -1,6 +1,6 @@
 //! What all cases share: a name, a row in the table, and a directory that keeps everything that happened.
 
-use plimsoll_core::engine::format::frame::OVERHEAD_BYTES;
+use plimsoll_core::format::frame::OVERHEAD_BYTES;
 use plimsoll_tests::broker::{Broker, Connection, binary, injecting_binary, serve};
 use plimsoll_tests::workspace;
 use std::fs::{self, File};

@@ -1,7 +1,7 @@
 //! Random requests of the line protocol, made from the usage of each verb.
 
 use crate::draws::Draws;
-use plimsoll_core::engine::wire::line::usages;
+use plimsoll_core::wire::line::usages;
 
 /// A message of a batch: its length, and five bytes.
 const MESSAGE: &[u8] = b"\0\0\0\x05hello";
@@ -145,7 +145,7 @@ fn split(text: &str, at: char) -> Vec<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::engine::config::Config;
+    use plimsoll_core::config::Config;
     use plimsoll_sim::harness::Harness;
     use std::collections::BTreeSet;
 

@@ -5,7 +5,7 @@
 use crate::broker::Broker;
 use crate::draws::Draws;
 use plimsoll_client::{Client, Code, Delivered, Error, Level, Options, Outcome, Publication};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Mutex;

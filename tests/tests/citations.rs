@@ -1,7 +1,7 @@
 //! The pages and the code must agree about names: promises, crash stories, printed lines, error codes and reasons.
 
-use plimsoll_core::engine::error::Code;
-use plimsoll_core::engine::format::frame::Invalid;
+use plimsoll_core::error::Code;
+use plimsoll_core::format::frame::Invalid;
 use plimsoll_tests::{files, workspace};
 use std::collections::BTreeSet;
 use std::fs;

@@ -3,10 +3,10 @@
 
 use plimsoll_client::wire::{BatchParser, PAYLOAD_BYTES_CEILING, Progress, encode_publish};
 use plimsoll_client::{Client, Code, Delivered, Error, Level, Options, Publication};
-use plimsoll_core::engine::api::{self, ByLevel};
-use plimsoll_core::engine::format::percent;
-use plimsoll_core::engine::settings;
-use plimsoll_core::engine::wire::line::{encode_groups, encode_pending, encode_queues, encode_status};
+use plimsoll_core::api::{self, ByLevel};
+use plimsoll_core::format::percent;
+use plimsoll_core::settings;
+use plimsoll_core::wire::line::{encode_groups, encode_pending, encode_queues, encode_status};
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 
@@ -14,7 +14,7 @@ use std::net::TcpListener;
 fn levels_and_codes_are_the_brokers() {
     assert_eq!(Level::ALL.map(Level::as_str)[..], api::Level::ALL.map(api::Level::as_str)[..]);
     let codes: Vec<&str> = Code::ALL.iter().map(|code| code.as_str()).collect();
-    let mut words = plimsoll_core::engine::error::Code::ALL.map(|(_, word)| word).to_vec();
+    let mut words = plimsoll_core::error::Code::ALL.map(|(_, word)| word).to_vec();
     words.dedup();
     assert_eq!(codes, words);
     assert_eq!(PAYLOAD_BYTES_CEILING, settings::PAYLOAD_BYTES_CEILING);

@@ -2,7 +2,7 @@
 //! repetition stores a message twice.
 
 use plimsoll_client::{Client, Delivered, Level, Options, Outcome, Publication};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary};
 use serde_json::{Value, json};
 use std::fs;

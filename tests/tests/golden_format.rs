@@ -1,13 +1,13 @@
 //! The byte blocks in docs/file-format.md must be exactly what the code writes.
 
-use plimsoll_core::engine::format::compression::Decoders;
-use plimsoll_core::engine::format::frame::{Decoded, Kind, LogId, PREFIX_BYTES, Salt};
-use plimsoll_core::engine::format::journal::{JournalState, Operation, PendingMessage};
-use plimsoll_core::engine::format::message::{Batch, Head, Message};
-use plimsoll_core::engine::format::offset_file::{encode_offset, parse_offset};
-use plimsoll_core::engine::format::sidecar::{Entry, Sidecar};
-use plimsoll_core::engine::format::watermark::Slot;
-use plimsoll_core::engine::format::{frame, sidecar, watermark};
+use plimsoll_core::format::compression::Decoders;
+use plimsoll_core::format::frame::{Decoded, Kind, LogId, PREFIX_BYTES, Salt};
+use plimsoll_core::format::journal::{JournalState, Operation, PendingMessage};
+use plimsoll_core::format::message::{Batch, Head, Message};
+use plimsoll_core::format::offset_file::{encode_offset, parse_offset};
+use plimsoll_core::format::sidecar::{Entry, Sidecar};
+use plimsoll_core::format::watermark::Slot;
+use plimsoll_core::format::{frame, sidecar, watermark};
 use plimsoll_tests::{page, workspace};
 
 const LOG_ID: LogId = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];

@@ -1,6 +1,6 @@
 //! `/metrics`, `/healthz`, `/readyz`, `/status.json`, the alerts and the dashboard.
 
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, injecting_binary, run, serve};
 use plimsoll_tests::web::{broker_with_page, get, page_of, request};
 use plimsoll_tests::workspace;

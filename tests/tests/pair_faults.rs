@@ -3,8 +3,8 @@
 
 use crate::export::run;
 use crate::failover::{publish, values};
-use plimsoll_core::engine::copies::settings_file;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::copies::settings_file;
+use plimsoll_core::format::layout;
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, lasting_address, serve};

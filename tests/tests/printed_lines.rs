@@ -1,6 +1,6 @@
 //! The lines that the broker prints for its operator. docs/printed-lines.md calls them stable.
 
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, run, serve};
 use plimsoll_tests::{files, workspace};
 use rustix::process::{Pid, Signal, kill_process};

@@ -2,7 +2,7 @@
 //! once for critical messages. The behaviour at the capacity is tested with a smaller one.
 
 use plimsoll_client::{Client, Code, Delivered, Level, Options, Outcome, Publication};
-use plimsoll_core::engine::format::frame::OVERHEAD_BYTES;
+use plimsoll_core::format::frame::OVERHEAD_BYTES;
 use plimsoll_tests::broker::{Broker, PATIENCE, binary, run, serve};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};

@@ -2,8 +2,8 @@
 //! client (P14).
 
 use plimsoll_client::{Client, Delivered, Level, Options, Outcome, Publication};
-use plimsoll_core::engine::format::frame::Kind;
-use plimsoll_core::engine::format::message::Message;
+use plimsoll_core::format::frame::Kind;
+use plimsoll_core::format::message::Message;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary};
 use plimsoll_tests::draws::Draws;
 use plimsoll_tests::memory::resident_kib;

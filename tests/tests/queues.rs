@@ -2,7 +2,7 @@
 //! outlives its broker.
 
 use plimsoll_client::{Client, Delivered, Level, Options, Publication};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, binary, lasting_address, serve};
 use plimsoll_tests::work::{self, Plan, QUEUE, TOPIC};
 use std::fs;

@@ -1,7 +1,7 @@
 //! Starts that must fail: each one ends with the right exit code and one clear line, and changes nothing.
 
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::offset_file::encode_offset;
+use plimsoll_core::format::layout;
+use plimsoll_core::format::offset_file::encode_offset;
 use plimsoll_tests::broker::{Broker, Connection, run};
 use plimsoll_tests::mount::Mounted;
 use plimsoll_tests::{contents, files};

@@ -1,6 +1,6 @@
 //! SIGHUP: the broker reads its configuration again, and applies what may change without a restart.
 
-use plimsoll_core::engine::settings::SETTINGS;
+use plimsoll_core::settings::SETTINGS;
 use plimsoll_tests::broker::{Broker, Connection, binary, serve};
 use std::fs;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! A start that takes long: the broker says how far it is.
 
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, injecting_binary, serve};
 use std::fs;
 use std::io::{BufRead, BufReader};

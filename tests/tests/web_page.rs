@@ -7,7 +7,7 @@ mod schedules;
 mod transactions;
 
 use plimsoll_client::{Client, Code, Failed, Level, Options, Outcome, Publication, SeekTo};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Connection, PATIENCE, binary};
 use plimsoll_tests::mount::{Image, Mounted};
 use plimsoll_tests::web::{Browser, broker_with_page, get, request};

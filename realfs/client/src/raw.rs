@@ -4,9 +4,9 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::transport::now;
 use crate::wire::{Word, parse_number, words};
-use plimsoll_core::engine::format::frame;
-use plimsoll_core::engine::format::frame::{Decoded, Frame, Salt};
-use plimsoll_core::engine::format::message::Message;
+use plimsoll_core::format::frame;
+use plimsoll_core::format::frame::{Decoded, Frame, Salt};
+use plimsoll_core::format::message::Message;
 
 /// Frames of a closed segment. Their checksums are not checked before [`RawFrames::frames`] or [`RawFrames::messages`] reads them.
 #[derive(Clone, Copy, Debug)]

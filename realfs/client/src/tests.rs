@@ -578,8 +578,8 @@ fn every_request_to_a_work_queue_and_its_reply() {
 #[cfg(feature = "raw-frames")]
 #[test]
 fn raw_frames_are_checked() {
-    use plimsoll_core::engine::format::frame;
-    use plimsoll_core::engine::format::frame::{Kind, Salt};
+    use plimsoll_core::format::frame;
+    use plimsoll_core::format::frame::{Kind, Salt};
     let salt = Salt(77);
     let mut frames = Vec::new();
     for offset in 5..8 {

@@ -28,7 +28,7 @@ use crate::owner::Owner;
 use crate::server::mounts;
 use indicatif::HumanBytes;
 use plimsoll_client::{Client, Options};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use rustix::fd::AsFd;
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;

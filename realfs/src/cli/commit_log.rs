@@ -1,7 +1,7 @@
 //! Reads the commit log for the commands that read the files of topics themselves. After a kill, durable messages can be there alone.
 
 use super::offline::{Access, Offline};
-use plimsoll_core::engine::damage::repair::{RecordReader, Records};
+use plimsoll_core::damage::repair::{RecordReader, Records};
 use std::path::Path;
 
 /// What is whole in the commit log of a directory that no broker uses. Nothing if it has none.

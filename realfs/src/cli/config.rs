@@ -3,7 +3,7 @@
 use super::failure::{Failure, exit_code, output};
 use super::settings::{self, CommandLineSettings, Origin};
 use super::table::Table;
-use plimsoll_core::engine::config::AtReload;
+use plimsoll_core::config::AtReload;
 use std::io::Write;
 
 /// Show or check the configuration

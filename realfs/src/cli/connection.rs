@@ -7,7 +7,7 @@ use crate::server::one_line;
 use crate::text;
 use clap::builder::BoolishValueParser;
 use plimsoll_client::{Client, Error, Login, Options, addresses};
-use plimsoll_core::engine::pair::PairStatus;
+use plimsoll_core::pair::PairStatus;
 use std::convert::Infallible;
 use std::fs::File;
 use std::io::{self, Write};

@@ -6,7 +6,7 @@ use super::bench::interrupt::Interrupt;
 use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
 use plimsoll_client::{Client, Level, Outcome, Publication};
-use plimsoll_core::engine::api::{ByLevel, Level as CoreLevel};
+use plimsoll_core::api::{ByLevel, Level as CoreLevel};
 use plimsoll_sim::power_loss::{self, Answered};
 use std::io::Write;
 use std::path::Path;

@@ -22,7 +22,7 @@ use disk::Disk;
 use indicatif::HumanBytes;
 use mount::Mount;
 use page::Page;
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use prediction::Log;
 use results::Results;
 use rustix::process::{Resource, getrlimit};

@@ -22,7 +22,7 @@ use indicatif::ProgressBar;
 use merge::{Line, Merge, Page};
 use offline::{Damage, LogItem, Range, Topic};
 use plimsoll_client::{Client, Code, Delivered, Position, SeekTo};
-use plimsoll_core::engine::format::names;
+use plimsoll_core::format::names;
 use serde_json::json;
 use spool::Spool;
 use std::io::{IsTerminal, Write};

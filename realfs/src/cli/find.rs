@@ -10,7 +10,7 @@ use super::scan::{Scan, Stop};
 use super::{escape, values};
 use crate::exit;
 use plimsoll_client::{Delivered, Message};
-use plimsoll_core::engine::format::producers::{Id, id_of_text};
+use plimsoll_core::format::producers::{Id, id_of_text};
 use std::io::Write;
 use std::ops::ControlFlow;
 use std::time::{Duration, SystemTime};

@@ -3,7 +3,7 @@
 use super::escape;
 use super::failure::{Failure, complain};
 use plimsoll_client::{Client, Delivered, Failed, KAFKA_GROUP_PREFIX};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
 
 /// So many logs are asked, and so many topics named.

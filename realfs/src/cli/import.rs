@@ -24,7 +24,7 @@ use indicatif::ProgressBar;
 use line::Line;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Client, Code, Error, Level, Publisher, TopicStatus};
-use plimsoll_core::engine::format::{layout, names};
+use plimsoll_core::format::{layout, names};
 use replaced::CompactedKeys;
 use serde_json::json;
 use std::fs::File;

@@ -1,13 +1,13 @@
 //! Uses a data directory while no broker runs.
 //!
 //! The core decides what the bytes mean, and what is changed. This file carries out the effects of its
-//! [`Tool`](plimsoll_core::engine::recovery::Tool)s, one after the other.
+//! [`Tool`](plimsoll_core::recovery::Tool)s, one after the other.
 
 use crate::calls::{self, PartialRead, failure};
-use plimsoll_core::engine::effect::{CopyId, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
-use plimsoll_core::engine::event::{Event, Now};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::recovery::Tool;
+use plimsoll_core::effect::{CopyId, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::event::{Event, Now};
+use plimsoll_core::format::layout;
+use plimsoll_core::recovery::Tool;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{self, FlockOperation, Mode, OFlags};
 use rustix::io::Errno;

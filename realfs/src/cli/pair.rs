@@ -2,8 +2,8 @@
 
 use crate::ages::{number, value};
 use plimsoll_client::{Client, Code, Error, Measured, Options, addresses};
-use plimsoll_core::engine::copies::PairPromise;
-use plimsoll_core::engine::pair::{Difference, PairStatus};
+use plimsoll_core::copies::PairPromise;
+use plimsoll_core::pair::{Difference, PairStatus};
 use std::sync::OnceLock;
 use std::time::Duration;
 

@@ -5,8 +5,8 @@ use super::connection::Connection;
 use super::failure::{Failure, exit_code, say};
 use super::{escape, pair};
 use plimsoll_client::{Client, Code};
-use plimsoll_core::engine::copies::PairPromise;
-use plimsoll_core::engine::pair::Difference;
+use plimsoll_core::copies::PairPromise;
+use plimsoll_core::pair::Difference;
 
 /// The settings that decide who gets in.
 const FOR_SIGN_IN: [&str; 2] = ["users", "tls-client-ca"];

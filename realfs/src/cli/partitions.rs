@@ -4,7 +4,7 @@
 //! log, even `orders.dead`, which otherwise stands for the dead letters of all partitions.
 
 use plimsoll_client::{Client, Code, Error};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A partition, or a topic that has only one.

@@ -4,7 +4,7 @@ use super::connection::{Connection, topic_name};
 use super::shown::Shown;
 use super::topic_names;
 use plimsoll_client::{Client, Code, Error};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 
 /// A topic and its broker.
 #[derive(clap::Args, Debug)]

@@ -3,7 +3,7 @@
 use crate::json::Nulls;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use plimsoll_core::engine::format::message;
+use plimsoll_core::format::message;
 use serde::Serialize;
 use std::borrow::Cow;
 

@@ -8,10 +8,8 @@ use super::offline::{Access, Offline};
 use super::progress::{self, Unit};
 use super::verify::shown_name;
 use crate::{escape, exit};
-use plimsoll_core::engine::damage::repair::{
-    DamagedRange, Decisions, GroupOffset, Healed, Losses, Options, Repair, Repairer,
-};
-use plimsoll_core::engine::format::{layout, names};
+use plimsoll_core::damage::repair::{DamagedRange, Decisions, GroupOffset, Healed, Losses, Options, Repair, Repairer};
+use plimsoll_core::format::{layout, names};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::io::{self, Write};

@@ -9,7 +9,7 @@ use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
 use crate::owner::Owner;
 use crate::server::Directory;
-use plimsoll_core::engine::format::{layout, restored_format, restored_history};
+use plimsoll_core::format::{layout, restored_format, restored_history};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

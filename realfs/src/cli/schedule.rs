@@ -9,7 +9,7 @@ use crate::schedule_json::{Overlap, ShownSchedule};
 use clap::Subcommand;
 use clap::builder::NonEmptyStringValueParser;
 use plimsoll_client::{Cause, Client, Error, Recurring, Schedule};
-use plimsoll_core::engine::format::layout::DEFAULT_TOPIC;
+use plimsoll_core::format::layout::DEFAULT_TOPIC;
 use std::io::Write;
 
 /// Publish a job at the times of a cron pattern

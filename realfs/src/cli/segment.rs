@@ -1,9 +1,9 @@
 //! Reads segments without a broker: `dump` and `export` use it. The files beside a segment may be damaged or missing.
 
-use plimsoll_core::engine::format::frame::{self, HEADER_BYTES, LogId, Salt};
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::watermark::Watermark;
-use plimsoll_core::engine::format::{layout, search};
+use plimsoll_core::format::frame::{self, HEADER_BYTES, LogId, Salt};
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::watermark::Watermark;
+use plimsoll_core::format::{layout, search};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;

@@ -12,9 +12,9 @@ use crate::server::{
 };
 use crate::text;
 use clap::{Arg, ArgAction, ArgMatches, Command};
-use plimsoll_core::engine::config::{AtReload, ROWS, Row};
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::settings::Unit;
+use plimsoll_core::config::{AtReload, ROWS, Row};
+use plimsoll_core::copies::Needed;
+use plimsoll_core::settings::Unit;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;

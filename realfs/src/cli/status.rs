@@ -9,8 +9,8 @@ use super::transactions::{self, Blocker, duration_cell};
 use super::{escape, pair, topic_names};
 use crate::ages::value;
 use plimsoll_client::{Client, Error, Measured, TopicStatus};
-use plimsoll_core::engine::copies::PairPromise;
-use plimsoll_core::engine::pair::PairStatus;
+use plimsoll_core::copies::PairPromise;
+use plimsoll_core::pair::PairStatus;
 use std::collections::BTreeMap;
 
 /// Show the offsets of each topic, and its Plimsoll line

@@ -9,9 +9,9 @@ use super::topic_settings::{Flag, flags};
 use super::{escape, topic_names, topics};
 use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::scripts::REDRIVE_QUEUE;
-use plimsoll_core::engine::settings::{Definition, Setting, Settings};
+use plimsoll_core::format::layout;
+use plimsoll_core::scripts::REDRIVE_QUEUE;
+use plimsoll_core::settings::{Definition, Setting, Settings};
 use std::io::Write;
 
 /// Create, change, show, empty and delete topics

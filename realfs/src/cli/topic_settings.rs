@@ -4,7 +4,7 @@
 //! of their own.
 
 use super::values;
-use plimsoll_core::engine::settings::{Definition, SETTINGS, Setting, Settings};
+use plimsoll_core::settings::{Definition, SETTINGS, Setting, Settings};
 
 /// A flag. It sets one setting of the core's table, or several neighbours.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,6 @@
 //! Values as people write them: `64KiB`, `30s`, `on`. An error is half a sentence that says what the value must be.
 
-use plimsoll_core::engine::settings::Unit;
+use plimsoll_core::settings::Unit;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use super::answer::Refusal;
 use super::caller::Caller;
 use crate::server::{Connector, connect_as_operator};
 use plimsoll_client::{AsyncClient, Client, Error, Login, Options};
-use plimsoll_core::engine::access::METRICS_PEER;
+use plimsoll_core::access::METRICS_PEER;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::time::Duration;

@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use hyper::header::{self, HeaderValue};
 use hyper::{Method, StatusCode};
 use plimsoll_client::{Cause, Code, Error};
-use plimsoll_core::engine::effect::FieldValue;
+use plimsoll_core::effect::FieldValue;
 use serde::Serialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;

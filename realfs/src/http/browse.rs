@@ -8,7 +8,7 @@ use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::search::Filter;
 use super::{Gateway, body};
 use plimsoll_client::{Client, Code, Delivered, Error, Partition};
-use plimsoll_core::engine::format::producers::id_of_text;
+use plimsoll_core::format::producers::id_of_text;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};

@@ -2,7 +2,7 @@
 //! open transactions.
 
 use plimsoll_client::{Client, Error, KAFKA_GROUP_PREFIX};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

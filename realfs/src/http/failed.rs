@@ -9,7 +9,7 @@ use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
 use super::search::Filter;
 use plimsoll_client::{AsyncClient, Batch, Delivered, Error, Failed, Message, Position};
-use plimsoll_core::engine::effect::FieldValue;
+use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Instant;

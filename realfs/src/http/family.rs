@@ -1,6 +1,6 @@
 //! Metrics that belong together.
 
-use plimsoll_core::engine::metric::Metric;
+use plimsoll_core::metric::Metric;
 
 /// The metrics of one kind of thing.
 pub(super) struct Family {

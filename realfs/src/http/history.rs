@@ -6,7 +6,7 @@
 use super::access::Access;
 use crate::ages::{number, value};
 use plimsoll_client::{Client, Error, Measured};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, VecDeque};
 use std::io;

@@ -10,7 +10,7 @@ use crate::{clock, job_steps};
 use plimsoll_client::{
     Client, Code, Delivered, Error, JobSearch, PendingState, PendingStatus, Position, Searched, Waiting,
 };
-use plimsoll_core::engine::effect::FieldValue;
+use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Instant;

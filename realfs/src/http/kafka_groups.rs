@@ -3,7 +3,7 @@
 use super::answer::{CompleteRequest, Done, Refusal};
 use super::{Gateway, body, operations};
 use plimsoll_client::Position;
-use plimsoll_core::engine::effect::FieldValue;
+use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use super::answer::{Done, Refusal};
 use super::page_call::PageCall;
-use plimsoll_core::engine::effect::FieldValue;
+use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::json;
 

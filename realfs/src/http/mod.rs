@@ -65,7 +65,7 @@ use crate::server::{Connector, HttpAddress, LogFormat, ServerTls};
 use access::Access;
 use history::History;
 use measures::Measures;
-use plimsoll_core::engine::effect::{FieldValue, Report};
+use plimsoll_core::effect::{FieldValue, Report};
 use server::Site;
 use std::io;
 use std::net::TcpListener;

@@ -9,7 +9,7 @@ use super::{Gateway, body, jobs};
 use crate::letters::{self, Letter, LetterFilter, Tally};
 use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{Client, Code, Error, Level, Nulls, Publication, SeekTo};
-use plimsoll_core::engine::effect::FieldValue;
+use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -2,8 +2,8 @@
 
 use super::family::Family;
 use plimsoll_client::Measured;
-use plimsoll_core::engine::metric::Kind::{Counter, Gauge};
-use plimsoll_core::engine::metric::{Kind, Metric};
+use plimsoll_core::metric::Kind::{Counter, Gauge};
+use plimsoll_core::metric::{Kind, Metric};
 use rustix::process::{Resource, getrlimit};
 use rustix::time::{ClockId, clock_gettime};
 use std::fs;

@@ -3,7 +3,7 @@
 use super::family::Family;
 use super::measures::FAMILIES;
 use plimsoll_client::Measured;
-use plimsoll_core::engine::metric::{Kind, Metric};
+use plimsoll_core::metric::{Kind, Metric};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 

@@ -4,7 +4,7 @@ use super::answer::{CompleteRequest, Refusal};
 use super::{Gateway, body};
 use crate::queue_settings::with_defaults;
 use plimsoll_client::{Client, Code, Error};
-use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
+use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

@@ -13,7 +13,7 @@ use axum::routing::{MethodFilter, MethodRouter, any};
 use axum::{Extension, Router};
 use hyper::StatusCode;
 use plimsoll_client::{Code, Error};
-use plimsoll_core::engine::effect::{FieldValue, Report};
+use plimsoll_core::effect::{FieldValue, Report};
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeSet;

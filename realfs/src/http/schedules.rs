@@ -6,7 +6,7 @@ use super::page_call::PageCall;
 use crate::schedule_json::ShownSchedule;
 use hyper::StatusCode;
 use plimsoll_client::Schedule;
-use plimsoll_core::engine::effect::FieldValue;
+use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

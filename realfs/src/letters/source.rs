@@ -2,7 +2,7 @@
 
 use super::Letter;
 use plimsoll_client::{Batch, Client, Delivered, Error, Failed};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 
 /// Where the letters of one dead-letter log come from.
 pub(crate) struct Source {

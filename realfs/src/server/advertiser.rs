@@ -3,7 +3,7 @@
 use super::advertise;
 use super::listener::Listener;
 use super::options::ProcessOptions;
-use plimsoll_core::engine::addresses::{ListenerAddress, ListenerId};
+use plimsoll_core::addresses::{ListenerAddress, ListenerId};
 use rustls::pki_types::CertificateDer;
 use std::net::{IpAddr, SocketAddr};
 

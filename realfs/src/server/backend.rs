@@ -7,7 +7,7 @@ use super::report::LogFormat;
 use super::waiting::Waiting;
 use super::{Disk, FastMap, memory};
 use crate::exit;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId, Effects, FieldValue, HaltKind, ReplyPart, Report};
+use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Effects, FieldValue, HaltKind, ReplyPart, Report};
 use std::collections::VecDeque;
 
 /// How long the process may take to send its last replies: after a clean stop, and after a halt.

@@ -1,6 +1,6 @@
 //! The clocks of the machine.
 
-use plimsoll_core::engine::event::Now;
+use plimsoll_core::event::Now;
 use rustix::time::ClockId;
 
 /// The time for the broker.

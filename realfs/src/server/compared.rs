@@ -1,8 +1,8 @@
 //! The settings of the process that the two machines of a pair should have in common. The core compares them.
 
 use super::options::ProcessOptions;
-use plimsoll_core::engine::config::{ProcessSettings, ProcessSetup};
-use plimsoll_core::engine::settings::Unit;
+use plimsoll_core::config::{ProcessSettings, ProcessSetup};
+use plimsoll_core::settings::Unit;
 use rustls::pki_types::CertificateDer;
 use x509_cert::Certificate;
 use x509_cert::der::{Decode, Encode};

@@ -1,8 +1,8 @@
 //! The data directory: created if it is missing, and locked before the broker uses it.
 
 use crate::calls;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::recovery;
+use plimsoll_core::format::layout;
+use plimsoll_core::recovery;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{self, AtFlags, FlockOperation, Mode, OFlags};
 use rustix::io::Errno;

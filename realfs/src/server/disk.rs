@@ -1,6 +1,6 @@
 //! Carries out effects on files and directories. It decides where and when the work runs, and nothing else.
 //!
-//! The contract is described in [`plimsoll_core::engine::effect`]. This is how the disk keeps it:
+//! The contract is described in [`plimsoll_core::effect`]. This is how the disk keeps it:
 //!
 //! - Each file has a queue. Its writes run one after the other. A force starts when the writes before it are done. Later writes don't
 //!   wait for the force.
@@ -38,8 +38,8 @@ use super::time_slice::TimeSlice;
 use crate::calls::{self, PartialRead, failure};
 use bytes::Bytes;
 use large_reads::{LARGE_READ_BYTES, LargeReads};
-use plimsoll_core::engine::effect::{self, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::{self, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
+use plimsoll_core::format::layout;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -2,8 +2,8 @@
 
 use super::listener::Listener;
 use super::net::Connection;
-use plimsoll_core::engine::broker::InheritedClients;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::broker::InheritedClients;
+use plimsoll_core::effect::ConnectionId;
 
 /// New clients wait in the backlogs of the listeners while no loop runs.
 #[derive(Default)]

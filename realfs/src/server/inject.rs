@@ -42,7 +42,7 @@
 
 use super::disk;
 use crate::calls;
-use plimsoll_core::engine::effect::{Completion, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{Completion, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use rustix::fd::{BorrowedFd, OwnedFd};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -8,7 +8,7 @@
 use super::relay::{self, RelayConnection};
 use super::sealed::{self, EncryptedStream, Greetings};
 use mio::Waker;
-use plimsoll_core::engine::pair::LinkTarget;
+use plimsoll_core::pair::LinkTarget;
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Write};
 use std::net::{IpAddr, Shutdown, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
@@ -79,7 +79,7 @@ impl Link {
         state.waker = Some(waker);
     }
 
-    /// Does what [`Broker::link`](plimsoll_core::engine::broker::Broker::link) says.
+    /// Does what [`Broker::link`](plimsoll_core::broker::Broker::link) says.
     pub(super) fn carry_out(&self, target: Option<&LinkTarget>, message: Option<Vec<u8>>) {
         let mut state = self.0.state();
         if state.target.as_ref().map(|old| old.key) != target.map(|new| new.key) {

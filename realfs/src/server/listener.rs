@@ -5,7 +5,7 @@ use mio::event::Source;
 use mio::net::{TcpListener, UnixListener, UnixStream};
 use mio::{Interest, Registry, Token};
 use plimsoll_client::tls::Encrypted;
-use plimsoll_core::engine::access::Identity;
+use plimsoll_core::access::Identity;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustls::{ServerConfig, ServerConnection};
 use std::fs;

@@ -4,7 +4,7 @@
 use super::clock::monotonic_ns;
 use super::longest_turn::LongestTurn;
 use mio::Waker;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use std::fs::File;
 use std::io;
 use std::os::fd::AsRawFd;
@@ -41,7 +41,7 @@ impl Connector {
         (Connector { new, waker, lacks_store, last_scrape_seconds, longest_turn }, clients)
     }
 
-    /// See [`Broker::lacks_store`](plimsoll_core::engine::broker::Broker::lacks_store).
+    /// See [`Broker::lacks_store`](plimsoll_core::broker::Broker::lacks_store).
     pub(crate) fn lacks_store(&self) -> bool {
         self.lacks_store.load(Ordering::Relaxed)
     }

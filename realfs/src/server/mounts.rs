@@ -9,7 +9,7 @@
 
 use super::directory::Directory;
 use super::report::{LogFormat, shell_word};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use rustix::fd::{AsFd, AsRawFd};
 use rustix::fs::{AtFlags, Mode, OFlags};
 use serde::{Deserialize, Serialize};

@@ -9,7 +9,7 @@ use super::waiting::Turn;
 use super::workers::Transfer;
 use bytes::Bytes;
 use mio::event::Event;
-use plimsoll_core::engine::event::RECEIVED_BYTES_MAX;
+use plimsoll_core::event::RECEIVED_BYTES_MAX;
 use rustix::buffer::spare_capacity;
 use rustix::net::{RecvFlags, sockopt};
 use std::io::{self, ErrorKind, Read};

@@ -3,9 +3,9 @@
 use super::advertised_listeners::AdvertisedListener;
 use super::report::LogFormat;
 use crate::http::Allowed;
-use plimsoll_core::engine::config::{Config, XaddLevel};
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::{Config, XaddLevel};
+use plimsoll_core::copies::Needed;
+use plimsoll_core::settings::Setting;
 use std::path::PathBuf;
 
 /// The settings that [`serve`](super::serve) runs with.

@@ -14,7 +14,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 
 /// A thread that tries the link addresses of [`Broker::former_partner`], until this is dropped.
 ///
-/// [`Broker::former_partner`]: plimsoll_core::engine::broker::Broker::former_partner
+/// [`Broker::former_partner`]: plimsoll_core::broker::Broker::former_partner
 pub(super) struct PartnerProbe {
     waker: Arc<Waker>,
     results: Option<Receiver<bool>>,

@@ -2,8 +2,8 @@
 
 use argon2::{Argon2, PasswordHash, PasswordVerifier};
 use mio::Waker;
-use plimsoll_core::engine::effect::EffectId;
-use plimsoll_core::engine::secret::Secret;
+use plimsoll_core::effect::EffectId;
+use plimsoll_core::secret::Secret;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;

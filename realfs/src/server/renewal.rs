@@ -2,7 +2,7 @@
 
 use super::options::{ProcessOptions, TlsFiles};
 use super::secure::{self, ServerTls};
-use plimsoll_core::engine::effect::{FieldValue, Report};
+use plimsoll_core::effect::{FieldValue, Report};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::mpsc::{self, RecvTimeoutError};

@@ -4,7 +4,7 @@ use super::output::{self, DroppedLines, Tell};
 use crate::escape;
 use crate::printed_lines::Urgency;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use plimsoll_core::engine::effect::{FieldValue, Report};
+use plimsoll_core::effect::{FieldValue, Report};
 use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::time::SystemTime;

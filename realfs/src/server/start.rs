@@ -8,7 +8,7 @@ use super::standby::{self, WaitResult};
 use super::{pair, preflight};
 use crate::exit;
 use crate::http::StandbyStatus;
-use plimsoll_core::engine::copies::Chooser;
+use plimsoll_core::copies::Chooser;
 use std::time::Duration;
 
 /// Runs a broker until SIGTERM or SIGINT, or until it halts. Returns the exit code. If the code is not 0, the broker has printed

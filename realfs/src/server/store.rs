@@ -13,7 +13,7 @@ pub(crate) fn is_address(text: &str) -> bool {
 /// The same as in the crate `plimsoll-store`. Everything fails with a sentence that says how to get it.
 #[cfg(not(feature = "store"))]
 mod not_built_in {
-    use plimsoll_core::engine::effect::{Completion, Effect, EffectId};
+    use plimsoll_core::effect::{Completion, Effect, EffectId};
     use std::time::Duration;
 
     #[derive(Clone, Default)]

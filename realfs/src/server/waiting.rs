@@ -1,7 +1,7 @@
 //! Finds out whom long work in the event loop would delay. A force delays nobody if all active clients wait for a
 //! reply, and a large reply delays nobody if its client is the only one.
 
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 
 /// A client that has got a reply counts as active for at least this long, and at most twice as long.
 const PERIOD_NS: u64 = 10_000_000;

@@ -12,7 +12,7 @@ use crate::place::StoreLocation;
 use crate::probe::require_conditional_puts;
 use crate::verify::find_damage;
 use object_store::{ObjectMeta, ObjectStoreExt};
-use plimsoll_core::engine::effect::{IoError, IoErrorKind};
+use plimsoll_core::effect::{IoError, IoErrorKind};
 use slatedb::config::{
     CloseOptions, CompactionWorkerOptions, CompactorOptions, FlushOptions, FlushType, GarbageCollectorDirectoryOptions,
     GarbageCollectorOptions, Settings,

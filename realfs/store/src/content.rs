@@ -15,7 +15,7 @@ use crate::objects::CONTENT;
 use crate::place::StoreLocation;
 use bytes::Bytes;
 use futures::TryStreamExt;
-use plimsoll_core::engine::effect::IoError;
+use plimsoll_core::effect::IoError;
 use slatedb::WriteHandle;
 use slatedb::object_store::path::Path;
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};

@@ -8,7 +8,7 @@ use crate::place::StoreLocation;
 use crate::verify::{READ_AHEAD_BYTES, snapshot_reader};
 use bytes::Bytes;
 use futures::future::join_all;
-use plimsoll_core::engine::effect::IoError;
+use plimsoll_core::effect::IoError;
 use slatedb::config::ScanOptions;
 use slatedb::db_cache::moka::{MokaCache, MokaCacheOptions};
 use slatedb::{CacheTarget, DbCacheManagerOps, DbReader, DbSnapshot, ErrorKind};

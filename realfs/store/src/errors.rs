@@ -3,7 +3,7 @@
 //! The same cause always gives the same line, without times or request ids: the broker prints a reason only when it changes.
 
 use object_store::client::HttpError;
-use plimsoll_core::engine::effect::{IoError, IoErrorKind};
+use plimsoll_core::effect::{IoError, IoErrorKind};
 use slatedb::{CloseReason, ErrorKind};
 use slatedb_common::retry::NonRetryable;
 use std::error::Error;

@@ -13,7 +13,7 @@ use crate::place::StoreLocation;
 use crate::reading::{ReadError, SnapshotRead};
 use crate::versions::{SERIES_KEY, Series};
 use bytes::{Bytes, BytesMut};
-use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, Version};
+use plimsoll_core::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, Version};
 use ring::digest::{Context, SHA256};
 use slatedb::WriteBatch;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};

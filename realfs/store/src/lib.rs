@@ -1,7 +1,7 @@
 //! A copy of the data directory in an object store: S3 and what speaks its protocol, or a directory that several machines have mounted.
 //!
 //! It carries out the effects of [`plimsoll_core`] on a copy, as a disk does. The contract of
-//! [`plimsoll_core::engine::effect`] says what is different in a store.
+//! [`plimsoll_core::effect`] says what is different in a store.
 //!
 //! The files are in a database of [SlateDB](https://slatedb.io) (`files.rs`), which keeps its own objects in the store. It writes them in order, and a
 //! claim shuts out the process that had the last one. Reading needs no claim, and creates nothing.
@@ -36,7 +36,7 @@ pub use probe::Checked;
 
 use claim::Claim;
 use files::Files;
-use plimsoll_core::engine::effect::{self, Effect, EffectId, IoError, Outcome};
+use plimsoll_core::effect::{self, Effect, EffectId, IoError, Outcome};
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};
 use std::collections::VecDeque;
 use std::sync::Arc;

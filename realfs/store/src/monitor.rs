@@ -4,7 +4,7 @@ use crate::errors::{from_store, other};
 use crate::inventory::list_wal;
 use crate::place::{self, StoreLocation};
 use object_store::ObjectMeta;
-use plimsoll_core::engine::effect::IoError;
+use plimsoll_core::effect::IoError;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
@@ -63,7 +63,7 @@ impl Monitor {
     }
 }
 
-/// Carries out [`Effect::LastWrite`](plimsoll_core::engine::effect::Effect::LastWrite). `last`: the number of the last
+/// Carries out [`Effect::LastWrite`](plimsoll_core::effect::Effect::LastWrite). `last`: the number of the last
 /// object that was seen.
 pub(crate) async fn last_write(place: &StoreLocation, last: &mut u64) -> Result<Option<String>, IoError> {
     let found = tokio::time::timeout(PATIENCE, list_from(place, *last)).await;

@@ -6,7 +6,7 @@ use crate::objects::Backend;
 use crate::place::StoreLocation;
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt, PutMode};
-use plimsoll_core::engine::effect::IoError;
+use plimsoll_core::effect::IoError;
 use std::time::{Duration, Instant};
 
 /// So many puts race for one name.
@@ -45,7 +45,7 @@ pub(crate) async fn require_conditional_puts(place: &StoreLocation, is_new: bool
     danger.map_err(|error| from_store(&error))?.map_or(Ok(()), |danger| Err(other(danger)))
 }
 
-/// Carries out [`Effect::ProbeWrite`](plimsoll_core::engine::effect::Effect::ProbeWrite).
+/// Carries out [`Effect::ProbeWrite`](plimsoll_core::effect::Effect::ProbeWrite).
 pub(crate) async fn write(place: &StoreLocation) -> Result<(), IoError> {
     tokio::time::timeout(WRITE_PATIENCE, put_and_delete(place)).await.map_err(|_| other("it does not answer"))?
 }

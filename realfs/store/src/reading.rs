@@ -7,7 +7,7 @@ use crate::keys::{PIECE, hash_key, is_hash_of, number, page_key};
 use crate::place::StoreLocation;
 use bytes::{Bytes, BytesMut};
 use object_store::ObjectStoreExt;
-use plimsoll_core::engine::effect::{IoError, IoErrorKind};
+use plimsoll_core::effect::{IoError, IoErrorKind};
 use std::ops::Range;
 
 pub(crate) enum ReadError {

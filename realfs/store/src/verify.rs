@@ -4,7 +4,7 @@ use crate::clock::NoTimers;
 use crate::errors::from_database;
 use crate::inventory::admin;
 use crate::place::StoreLocation;
-use plimsoll_core::engine::effect::IoError;
+use plimsoll_core::effect::IoError;
 use slatedb::config::{DbReaderOptions, ScanOptions};
 use slatedb::object_store::path::Path;
 use slatedb::{DbReader, DbReaderBuilder, DbReaderMode, ErrorKind};

@@ -4,7 +4,7 @@
 //! claim follows one that kept them. A takeover claims the store first, and so sees whether the series was broken.
 
 use crate::keys::number;
-use plimsoll_core::engine::effect::Version;
+use plimsoll_core::effect::Version;
 
 /// The key of the series, and of the claim that has continued it last.
 pub(crate) const SERIES_KEY: [u8; 1] = *b"w";

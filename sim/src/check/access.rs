@@ -7,7 +7,7 @@ use crate::history::History;
 use crate::history::call::Moment;
 use crate::history::register::{AdminObject, NONE, YES};
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 
 pub(crate) const PROMISE: &str = "P14";
 

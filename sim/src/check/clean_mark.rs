@@ -3,9 +3,9 @@
 
 use crate::paths;
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::effect::Effect;
-use plimsoll_core::engine::format::layout::{self, INDEX_SUFFIX, TMP};
-use plimsoll_core::engine::format::watermark::Watermark;
+use plimsoll_core::effect::Effect;
+use plimsoll_core::format::layout::{self, INDEX_SUFFIX, TMP};
+use plimsoll_core::format::watermark::Watermark;
 
 /// How the name of a file ends that a heal has staged.
 pub(crate) const STAGED: &str = "~heal.tmp";
@@ -65,7 +65,7 @@ fn log_of(path: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::engine::format::watermark::{SLOT_BYTES, Slot, encode, new_file};
+    use plimsoll_core::format::watermark::{SLOT_BYTES, Slot, encode, new_file};
 
     #[test]
     fn only_changes_inside_a_clean_log_are_found() {

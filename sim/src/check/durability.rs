@@ -11,10 +11,10 @@ use crate::machine::Machine;
 use crate::promise::{Check, broken};
 use crate::stored::image::{self, LogImage};
 use crate::stored::{self, Journal, Layer};
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::api::Level;
+use plimsoll_core::config::Config;
+use plimsoll_core::format::layout;
+use plimsoll_core::settings::Setting;
 
 /// The disks of the broker that has answered.
 #[derive(Clone, Copy)]

@@ -9,10 +9,10 @@ use crate::history::register::{Cell, NONE};
 use crate::paths;
 use crate::promise::{Check, broken};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::watermark::{self, Watermark};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::watermark::{self, Watermark};
 
 /// What a checkpoint takes for one job. With small thresholds each has a page of its own.
 const JOB_BYTES_MAX: u64 = 125;

@@ -5,8 +5,8 @@ use crate::disk::SimDisk;
 use crate::promise::{Check, broken};
 use crate::stored::image::text;
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::format::frame::Frame;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::frame::Frame;
+use plimsoll_core::format::layout;
 
 /// `name`: what the disk is called in the error. `durable`: the layer that would outlast a crash.
 pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {

@@ -13,7 +13,7 @@ use crate::history::transactions::TransactionOutcome;
 use crate::history::{History, OpenRequest};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::image::{LogImage, MarkerOutcome};
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 use std::collections::BTreeSet;
 use std::fmt;
 

@@ -6,7 +6,7 @@ use crate::history::call::{Moment, Queue};
 use crate::history::log::LogEntry;
 use crate::promise::{Broken, Check, broken};
 use crate::stored::image::MessageContent;
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 use std::ops::Range;
 
 /// The header of a retry.

@@ -13,7 +13,7 @@ use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use crate::stored::image::{LogImage, MessageContent};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::format::{layout, names};
+use plimsoll_core::format::{layout, names};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A message of a queue.

@@ -10,7 +10,7 @@ use crate::history::log::RecordRule;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 use std::ops::Range;
 
 pub(super) fn delivered(

@@ -6,8 +6,8 @@ use crate::history::call::{Group, Queue};
 use crate::promise::{Check, broken};
 use crate::stored::image::{self, LogImage};
 use crate::stored::{self, Journal, Layer};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::format::layout;
+use plimsoll_core::settings::Setting;
 use std::collections::BTreeMap;
 
 /// What a recovery has made of the logs, by their folders.

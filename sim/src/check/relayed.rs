@@ -2,9 +2,9 @@
 
 use crate::disk::SimDisk;
 use bytes::Bytes;
-use plimsoll_core::engine::effect::{Effect, FileId};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::relay::{self, Action, Block, Change, Record};
+use plimsoll_core::effect::{Effect, FileId};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::relay::{self, Action, Block, Change, Record};
 
 /// The store with all changes that the standby has forced. `None`: the store names no relay log of this standby.
 pub(crate) fn store_with_relay_log(mut store: SimDisk, standby: &SimDisk) -> Option<SimDisk> {

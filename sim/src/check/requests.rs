@@ -16,7 +16,7 @@ use crate::history::log::{Replicated, UnseenLeases};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 
 /// A client sends a request. Returns the moment that names it.
 pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call: Call) -> Moment {

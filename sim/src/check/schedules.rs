@@ -8,7 +8,7 @@ use crate::history::History;
 use crate::history::timetable::PERIOD_MS;
 use crate::promise::{Check, broken};
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 
 pub(crate) const PROMISE: &str = "P27";
 pub(crate) const TOPIC: &str = "timed";

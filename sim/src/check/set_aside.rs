@@ -5,9 +5,9 @@ use crate::disk::SimDisk;
 use crate::history::History;
 use crate::promise::{Broken, broken};
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::effect::{Effect, FileId};
-use plimsoll_core::engine::format::set_aside::{self, OnlyHere};
-use plimsoll_core::engine::format::{layout, names};
+use plimsoll_core::effect::{Effect, FileId};
+use plimsoll_core::format::set_aside::{self, OnlyHere};
+use plimsoll_core::format::{layout, names};
 use std::collections::BTreeMap;
 
 /// The messages that were answered `DURABLE` or better, or delivered: for the folder of each log, their numbers by

@@ -8,7 +8,7 @@ use crate::history::log::{RETAIN_BYTES, Retention};
 use crate::history::register::Cell;
 use crate::stored::image::LogImage;
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
 
 /// What the broker should have freed in a log. Every group and queue must have consumed everything.

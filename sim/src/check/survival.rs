@@ -13,7 +13,7 @@ use crate::history::register::{Cell, NONE, YES};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::image::LogImage;
 use crate::stored::{self, Layer};
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 
 /// What has to survive.
 #[derive(Clone, Copy, Debug)]

@@ -5,12 +5,12 @@ use crate::driver;
 use crate::harness::{Harness, NaiveDisk};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::damage::repair::{Decisions, Options, Repairer};
-use plimsoll_core::engine::effect::Effect;
-use plimsoll_core::engine::event::Now;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::recovery::{Inspector, Tool};
+use plimsoll_core::config::Config;
+use plimsoll_core::damage::repair::{Decisions, Options, Repairer};
+use plimsoll_core::effect::Effect;
+use plimsoll_core::event::Now;
+use plimsoll_core::format::layout;
+use plimsoll_core::recovery::{Inspector, Tool};
 
 /// What the tools run with.
 pub(crate) struct ToolSetup<'a> {

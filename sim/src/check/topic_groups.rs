@@ -9,7 +9,7 @@ use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 
 const COMMITTED: Cell = Cell::Committed(Group::Ordered);
 

@@ -10,7 +10,7 @@ use crate::history::register::{Cell, YES};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use crate::stored::image;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use siphasher::sip128::SipHasher24;
 
 /// Returns how many partitions the topic says that it has. Fewer may exist.

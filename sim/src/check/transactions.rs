@@ -17,7 +17,7 @@ use crate::history::transactions::{FencingRequest, Grant, TransactionOutcome};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 use std::collections::BTreeSet;
 
 /// Notes what a request allows the broker to do from now on.

@@ -2,7 +2,7 @@
 
 use super::Exit;
 use indicatif::{ProgressBar, ProgressStyle};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::enumerate::{Finding, PANIC, Progress, Settings, Tally, Workload, enumerate, replay, WORKLOADS};
 use std::time::Instant;
 

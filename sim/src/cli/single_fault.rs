@@ -1,7 +1,7 @@
 //! `single-fault`: runs a pair through every combination of one fault, its place, its moment and the next step.
 
 use super::{Exit, exit_of};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_sim::single_fault::{self, Case};
 use plimsoll_sim::verdict::Verdict;
 use std::collections::BTreeSet;

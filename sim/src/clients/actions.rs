@@ -7,7 +7,7 @@ use crate::history::History;
 use crate::history::call::{Call, Group, LogOp, Operation, TopicOp};
 use crate::history::log::PARTITIONS_MAX;
 use crate::history::register::Cell;
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 use std::collections::BTreeSet;
 
 /// One kind of action.

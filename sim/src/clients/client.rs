@@ -7,7 +7,7 @@ use super::transactor::Transactor;
 use crate::history::call::{
     Group, LogOp, MemberOp, Membership, Moment, Operation, Outcome, Queue, QueueOp, Reader, Refusal, ShareOp,
 };
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 pub(crate) struct Client {

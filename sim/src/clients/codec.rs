@@ -3,7 +3,7 @@
 use crate::feature::Feature;
 use crate::history::call::{LogOp, Operation, Outcome, QueueOp, Refusal, TopicOp};
 use crate::history::{History, OpenRequest};
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 
 /// An outcome for each operation. The error says why a client could not use the reply.
 pub(crate) type DecodedReply = Result<Vec<Outcome>, String>;

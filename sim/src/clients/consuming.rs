@@ -8,7 +8,7 @@ use crate::history::PublishId;
 use crate::history::call::{Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Operation, Queue, QueueOp, Reader};
 use crate::history::log::FollowerStep;
 use crate::history::register::{Cell, YES};
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 
 impl Actor<'_> {
     pub(super) fn read(&mut self) -> Option<Call> {

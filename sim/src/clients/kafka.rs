@@ -16,7 +16,7 @@ use crate::kafka::records::{self, Record};
 use crate::kafka::transactions::Producer;
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::MessageContent;
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 use serde_json::{Value, json};
 
 /// A fetch counts bytes, and asks for so many in place of one message.

@@ -12,8 +12,8 @@ use crate::history::register::Cell;
 use crate::history::{History, OpenRequest, PublishId};
 use crate::stored::image::{MessageContent, text};
 use percent_encoding::percent_decode_str;
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::format::names::escape;
+use plimsoll_core::api::Level;
+use plimsoll_core::format::names::escape;
 
 pub(super) struct Line {
     pub(super) names_topics: bool,

@@ -9,7 +9,7 @@ use crate::history::log::{PARTITIONS_MAX, Retention};
 use crate::history::{Batch, NUMBER_HEADER, PublishId};
 use crate::kafka::compression::{GZIP, LZ4, NONE, SNAPPY, ZSTD};
 use crate::stored::image::MessageContent;
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 
 /// Keys, each with the hash that Kafka's Java client gives it.
 const KEYS: [(&str, i32); 3] = [("abc", 479_470_107), ("21", -973_932_308), ("foobar", -790_332_482)];

@@ -1,7 +1,7 @@
 //! Mutants of a broker with copies (see [`crate::mutant`]). To add one: a variant, a row in [`CopyMutant::ALL`], and an arm in
 //! `hears`, `skips` or `told`.
 
-use plimsoll_core::engine::effect::{Effect, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{Effect, IoError, IoErrorKind, Outcome};
 
 /// A bug that shows only with copies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -4,7 +4,7 @@
 use super::file::Sector;
 use super::{ROOT, SimDisk};
 use crate::disk::names::Ino;
-use plimsoll_core::engine::format::layout::INDEX_SUFFIX;
+use plimsoll_core::format::layout::INDEX_SUFFIX;
 use std::sync::Arc;
 
 /// Damages a disk. From then on [`SimDisk::is_damaged`] is true, and only the promises about detection hold: the broker answers

@@ -4,7 +4,7 @@ use super::file::File;
 use super::names::{Dir, Ino, NameChange, NameDurability, NameOp};
 use super::profile::{FailedForce, Names};
 use super::{Fault, OpenFile, REMOVED_MAX, ROOT, SimDisk, base_name, error, not_open, parent};
-use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

@@ -1,6 +1,6 @@
 //! Which of the core's effects the disk executes, and which path or file each is about.
 
-use plimsoll_core::engine::effect::{Effect, FileId};
+use plimsoll_core::effect::{Effect, FileId};
 
 /// An effect that the disk executes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -85,7 +85,7 @@ mod tests {
     use super::super::tests::Process;
     use super::super::{EXT4, POSIX, Profile};
     use super::*;
-    use plimsoll_core::engine::effect::Effect;
+    use plimsoll_core::effect::Effect;
 
     /// A file with a forced beginning and an unforced append, and an unforced removal of another file.
     fn disk(profile: &'static Profile) -> SimDisk {

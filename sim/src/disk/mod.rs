@@ -1,7 +1,7 @@
 //! A simulated disk that can lose power.
 //!
 //! [`SimDisk`] takes the effects that are about the disk ([`EffectKind`]). Each stays **pending** until a driver executes it, in any order
-//! that the contract of [`plimsoll_core::engine::effect`] allows. The disk remembers what the process sees (the page
+//! that the contract of [`plimsoll_core::effect`] allows. The disk remembers what the process sees (the page
 //! cache), what is durable (the platter), and every version of every sector in between. So at any moment it can become
 //! any disk that a power loss may leave: one that a seed chooses ([`SimDisk::crash`]), or all of them in turn
 //! ([`SimDisk::crash_states`]). It knows nothing of Plimsoll. Every program that writes files by these effects can be
@@ -50,7 +50,7 @@
 //!
 //! ```
 //! use bytes::Bytes;
-//! use plimsoll_core::engine::effect::{Effect, EffectId, FileId};
+//! use plimsoll_core::effect::{Effect, EffectId, FileId};
 //! use plimsoll_sim::disk::{Options, POSIX, SimDisk};
 //!
 //! /// Appends one record to a new log and answers "durable".
@@ -116,7 +116,7 @@ use crash::LazyPath;
 use file::File;
 pub(crate) use hash::StateHash;
 use names::{Dir, Ino};
-use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! A client's connection, with flow control in both directions and no delay.
 
-use plimsoll_core::engine::effect::{Effect, ReplyPart};
-use plimsoll_core::engine::event::Event;
+use plimsoll_core::effect::{Effect, ReplyPart};
+use plimsoll_core::event::Event;
 use std::collections::VecDeque;
 
 #[derive(Default)]

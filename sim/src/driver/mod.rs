@@ -4,9 +4,9 @@ pub(crate) mod client;
 pub(crate) mod panics;
 pub(crate) mod process;
 
-use plimsoll_core::engine::effect::{Effect, EffectId, IoError, Outcome};
-use plimsoll_core::engine::event::{Event, Now};
-use plimsoll_core::engine::recovery::Tool;
+use plimsoll_core::effect::{Effect, EffectId, IoError, Outcome};
+use plimsoll_core::event::{Event, Now};
+use plimsoll_core::recovery::Tool;
 use std::collections::VecDeque;
 
 pub(crate) const START_TIME: Now = Now { monotonic_ns: 1_000_000_000, wall_ms: 1_700_000_000_000 };

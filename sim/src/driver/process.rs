@@ -3,10 +3,10 @@
 use crate::disk::SimDisk;
 use crate::notice::Notice;
 use bytes::Bytes;
-use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, EffectId, Halt, ReplyPart};
-use plimsoll_core::engine::event::{Event, Now};
+use plimsoll_core::broker::Broker;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, EffectId, Halt, ReplyPart};
+use plimsoll_core::event::{Event, Now};
 use std::collections::VecDeque;
 
 pub(crate) struct Process {

@@ -13,9 +13,9 @@ use crate::history::History;
 use crate::history::call::{Call, Moment, Outcome, Refusal};
 use crate::history::log::{RETAIN_MS, Retention};
 use crate::promise::{Broken, Check, broken};
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::event::Now;
+use plimsoll_core::api::Level;
+use plimsoll_core::config::Config;
+use plimsoll_core::event::Now;
 use std::collections::BTreeSet;
 use std::hash::Hash;
 

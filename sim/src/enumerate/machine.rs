@@ -11,10 +11,10 @@ use crate::driver::{START_TIME, advance_to};
 use crate::paths;
 use crate::promise::{Broken, broken};
 use bytes::Bytes;
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId, IoErrorKind};
-use plimsoll_core::engine::event::{Event, Now};
+use plimsoll_core::access::Identity;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, EffectId, IoErrorKind};
+use plimsoll_core::event::{Event, Now};
 use std::collections::{BTreeSet, VecDeque};
 
 /// No small workload needs more effects than this before the broker is quiet.

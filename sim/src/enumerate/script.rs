@@ -16,7 +16,7 @@ use crate::history::call::{
 use crate::history::{NUMBER_HEADER, PublishId};
 use crate::kafka::compression::LZ4;
 use crate::stored::image::MessageContent;
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 use std::str::FromStr;
 
 impl Clients {

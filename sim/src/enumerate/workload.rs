@@ -6,7 +6,7 @@
 
 use crate::disk::Profile;
 use crate::history::log::{Retention, Topic, TopicPlan};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 
 /// A client. Its number is also that of its connection.
 pub(super) type ClientId = usize;

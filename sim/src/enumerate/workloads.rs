@@ -4,8 +4,8 @@ use super::workload::WorkloadStep::{Effects, Has, Kafka, Ms, Prepare, Quiet, Reb
 use super::workload::{BESIDE, COMPACTED_MS, FailureSelection, KEEPS_ALL, LATER_MS, Workload, WorkloadStep};
 use crate::disk::{BTRFS, EXT4, POSIX, POSIX_TORN};
 use crate::history::log::{CAPACITY_BYTES, RETAIN_MS, Retention, TopicPlan};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::config::Config;
+use plimsoll_core::settings::Setting;
 
 const PLAIN: Workload = Workload {
     name: "",

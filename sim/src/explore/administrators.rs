@@ -6,7 +6,7 @@ use crate::history::register::{AdminObject, NONE, YES};
 use crate::kafka::acls;
 use crate::kafka::wire::Parts;
 use crate::promise::{Broken, broken};
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 use serde_json::Value;
 
 pub(super) const USER: &str = "app";

@@ -9,7 +9,7 @@ use crate::kafka::records::{self, Record};
 use crate::kafka::transactions::Producer;
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use serde_json::{Value, json};
 
 const DAY_MS: u64 = 86_400_000;

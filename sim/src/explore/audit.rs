@@ -5,7 +5,7 @@ use crate::check::recovery::Recovered;
 use crate::check::tools::ToolSetup;
 use crate::disk::Replay;
 use crate::machine::Machine;
-use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::effect::CopyId;
 
 impl World {
     /// `verify` accepts the directory and finds old damage, and a repair that is killed many times removes that (P7).

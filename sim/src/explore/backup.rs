@@ -5,8 +5,8 @@ use crate::check::survival::Survival;
 use crate::disk::{Options, SimDisk};
 use crate::feature::{Feature, Hazard};
 use crate::machine::Store;
-use plimsoll_core::engine::effect::{Effect, FileId};
-use plimsoll_core::engine::format::{layout, restored_format, restored_history};
+use plimsoll_core::effect::{Effect, FileId};
+use plimsoll_core::format::{layout, restored_format, restored_history};
 
 impl World {
     pub(super) fn back_up(&mut self) -> Flow {

@@ -12,10 +12,10 @@ use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE};
 use crate::kafka::wire;
 use crate::stored::image::{LogImage, MessageContent};
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::names::escape;
+use plimsoll_core::api::Level;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::format::layout;
+use plimsoll_core::format::names::escape;
 use serde_json::json;
 
 impl World {

@@ -10,12 +10,12 @@ use crate::kafka::compression::NONE;
 use crate::machine::Condition;
 use crate::stored::image::{LogImage, MessageContent};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::names::escape;
-use plimsoll_core::engine::format::watermark::Watermark;
+use plimsoll_core::api::Level;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
+use plimsoll_core::format::names::escape;
+use plimsoll_core::format::watermark::Watermark;
 use std::ops::Range;
 
 /// Messages without a key fill segments. They have this size, and at most so many are published in a row.

@@ -2,9 +2,9 @@
 
 use crate::disk::{EffectKind, SimDisk};
 use crate::paths;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
-use plimsoll_core::engine::format::layout::TMP;
-use plimsoll_core::engine::format::watermark::{self, Watermark};
+use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::format::layout::TMP;
+use plimsoll_core::format::watermark::{self, Watermark};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How often each combination has happened.

@@ -12,10 +12,10 @@ use crate::kafka::wire::{self, Parts};
 use crate::machine::Condition;
 use crate::stored::image::LogImage;
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::{frame, layout, names};
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::{frame, layout, names};
+use plimsoll_core::settings::Setting;
 use serde_json::json;
 
 /// A kind of file of one log.

@@ -9,8 +9,8 @@ use crate::disk::{SimDisk, Vandal};
 use crate::history::call::Group;
 use crate::machine::Machine;
 use crate::stored::{self, Layer, StoredLog};
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
 
 impl World {
     /// `earlier`: the disk from which somebody puts files back.

@@ -3,8 +3,8 @@
 use super::state::{Flow, World, fail};
 use crate::clients::LINE;
 use crate::stored::{Layer, image};
-use plimsoll_core::engine::copies::PairPromise;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::copies::PairPromise;
+use plimsoll_core::format::layout;
 
 /// Longer than any `--copy-timeout` of a plan.
 const REFUSING_MS: u64 = 10_000;

@@ -12,11 +12,11 @@ use crate::machine::{Condition, Machine, Stall};
 use crate::mutant::Mutation;
 use crate::promise::Broken;
 use crate::stored::Layer;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::copies_file::Membership;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::copies_file::Membership;
+use plimsoll_core::format::layout;
 
 impl World {
     pub(super) fn fill_disk(&mut self) {

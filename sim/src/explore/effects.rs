@@ -7,8 +7,8 @@ use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::feature::Hazard;
 use crate::paths;
 use crate::trace::{Kind, Lane};
-use plimsoll_core::engine::effect::{CopyId, Effect, EffectId, IoErrorKind};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::{CopyId, Effect, EffectId, IoErrorKind};
+use plimsoll_core::format::layout;
 
 /// An effect on the primary.
 struct OnPrimary {

@@ -9,7 +9,7 @@ use crate::history::call::{Call, LogOp, Outcome, Queue, QueueOp};
 use crate::history::register::Cell;
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::{MessageContent, text};
-use plimsoll_core::engine::access::Identity;
+use plimsoll_core::access::Identity;
 use serde_json::json;
 
 /// Enough for the broker to look for a segment that is worth packing.

@@ -2,7 +2,7 @@
 
 use super::recurring::KEEPS_ALL;
 use super::state::{Flow, World, fail};
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 
 const TOPIC: &str = "thawed";
 

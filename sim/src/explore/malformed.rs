@@ -5,8 +5,8 @@
 use super::state::{Flow, World, fail};
 use crate::kafka::records::{self, Record};
 use crate::kafka::wire;
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::format::names::escape;
+use plimsoll_core::access::Identity;
+use plimsoll_core::format::names::escape;
 use serde_json::json;
 
 impl World {

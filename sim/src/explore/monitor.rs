@@ -8,8 +8,8 @@ use crate::history::call::Group;
 use crate::kafka::codes::{CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION};
 use crate::kafka::wire::{self, Parts};
 use crate::kafka::{records, scram};
-use plimsoll_core::engine::effect::ConnectionId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::format::layout;
 use serde_json::{Value, json};
 
 /// The time for which ListOffsets gives the start of a log.

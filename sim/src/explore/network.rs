@@ -9,8 +9,8 @@ use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Operation, Outcome, SESSION_MS};
 use crate::kafka::scram;
 use crate::trace::{Kind, Lane};
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId};
+use plimsoll_core::access::Identity;
+use plimsoll_core::effect::{ConnectionId, CopyId};
 
 /// How long a reply may take beyond the waits that the request and the settings name (P22).
 const REPLY_MS: u64 = 5000;

@@ -7,8 +7,8 @@ use crate::driver::advance_to;
 use crate::feature::{Feature, Hazard};
 use crate::history::call::{Call, LogOp, Operation, Outcome, TopicOp};
 use crate::machine::{Condition, Ended, Machine, PairState, SimLink, Stall};
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::effect::{CopyId, HaltKind};
+use plimsoll_core::api::Level;
+use plimsoll_core::effect::{CopyId, HaltKind};
 
 /// How long a takeover may take: after an order, after a failure that the link shows, and at worst.
 const ORDERED_MS: u64 = 2_000;

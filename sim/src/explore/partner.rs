@@ -4,7 +4,7 @@ use super::state::{Flow, MILLIS, Partner, World, fail};
 use crate::disk::{EffectKind, Replay};
 use crate::machine::{Ended, Machine, SimLink};
 use crate::trace::Lane;
-use plimsoll_core::engine::effect::{ConnectionId, HaltKind};
+use plimsoll_core::effect::{ConnectionId, HaltKind};
 
 impl Partner {
     pub(super) fn new(machine: Machine, wire: SimLink) -> Partner {

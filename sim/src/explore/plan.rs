@@ -8,10 +8,10 @@ use crate::disk::{Options, Profile};
 use crate::feature::{Feature, Hazard};
 use crate::history::log::{RecordRule, Retention, Topic, TopicPlan};
 use crate::kafka::scram;
-use plimsoll_core::engine::access::Users;
-use plimsoll_core::engine::config::{Config, XaddLevel};
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::access::Users;
+use plimsoll_core::config::{Config, XaddLevel};
+use plimsoll_core::copies::Needed;
+use plimsoll_core::settings::Setting;
 use std::collections::BTreeSet;
 
 /// The features and faults that every seed of a batch has, or lacks. It draws all others as usual.

@@ -2,7 +2,7 @@
 
 use super::state::{Flow, World, fail};
 use crate::feature::Hazard;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 
 const MEMORY_BYTES: u64 = 1 << 20;
 /// The reserve is no larger than the ballast, and must have room for what a start copies.

@@ -4,7 +4,7 @@
 
 use super::state::{Flow, MILLIS, World, fail};
 use crate::feature::Hazard;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 use std::collections::BTreeMap;
 
 const PROMISE: &str = "P28";

@@ -9,9 +9,9 @@ use crate::feature::{Feature, Hazard};
 use crate::history::call::Moment;
 use crate::machine::{Condition, Ended};
 use crate::trace::Lane;
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{CopyId, FieldValue, HaltKind, Report};
+use plimsoll_core::api::Level;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{CopyId, FieldValue, HaltKind, Report};
 
 /// Starts after so many in a row meet no faults.
 const DISTURBED_STARTS_MAX: usize = 4;

@@ -14,9 +14,9 @@ use crate::kafka::scram::{self, Failure};
 use crate::kafka::wire::{self, Parts};
 use crate::machine::{Condition, Machine};
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::ConnectionId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::format::layout;
 use serde_json::{Value, json};
 
 /// The values of [`AdminObject::Credential`].

@@ -4,7 +4,7 @@ use super::state::{Flow, MILLIS, World, fail};
 use crate::check::schedules::{self, NAME, PROMISE, TOPIC};
 use crate::feature::Hazard;
 use crate::history::timetable::PERIOD_MS;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 
 const EVERY_SECOND: &str = "cron=*%20*%20*%20*%20*%20*";
 pub(super) const KEEPS_ALL: &str = "retain-ms=0 compact=no dedup-sequences=0";

@@ -5,8 +5,8 @@ use crate::check::format;
 use crate::feature::Hazard;
 use crate::stored::Layer;
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::effect::ConnectionId;
-use plimsoll_core::engine::format::names::escape;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::format::names::escape;
 
 impl World {
     pub(super) fn review(&mut self) -> Flow {

@@ -2,7 +2,7 @@
 
 use super::state::{EffectOrder, Flow, MILLIS, PROGRESS_MS, World, fail};
 use crate::disk::{EffectKind, Seeded};
-use plimsoll_core::engine::effect::{CopyId, EffectId};
+use plimsoll_core::effect::{CopyId, EffectId};
 
 /// What happens between one action and the next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

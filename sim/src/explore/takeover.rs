@@ -7,7 +7,7 @@ use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::call::Outcome;
 use crate::machine::{Condition, Machine};
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 
 impl World {
     /// How long it takes until a broker goes on from what the old one has left. Nothing but the clock tells it of the

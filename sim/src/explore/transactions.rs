@@ -11,8 +11,8 @@ use crate::kafka::compression::NONE;
 use crate::kafka::records::Record;
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::api::Level;
+use plimsoll_core::effect::ConnectionId;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

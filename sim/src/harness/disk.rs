@@ -2,7 +2,7 @@
 
 use crate::disk::{SimDisk, base_name, parent};
 use bytes::Bytes;
-use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, ReplyPart};
+use plimsoll_core::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, ReplyPart};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A disk in memory that executes each effect at once and correctly.

@@ -4,8 +4,8 @@
 //! that were not executed. [`Harness`] owns a broker, such a disk, a clock and the clients. It delivers completions in order:
 //!
 //! ```
-//! use plimsoll_core::engine::config::Config;
-//! use plimsoll_core::engine::effect::{Effect, IoErrorKind};
+//! use plimsoll_core::config::Config;
+//! use plimsoll_core::effect::{Effect, IoErrorKind};
 //! use plimsoll_sim::harness::Harness;
 //!
 //! let mut h = Harness::new(Config { gather_ns_max: 0, ..Config::default() });
@@ -30,13 +30,11 @@ use crate::driver::client::Client;
 use crate::driver::{START_TIME, advance_to};
 use crate::passwords;
 use bytes::Bytes;
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{
-    ConnectionId, Effect, EffectId, Effects, Halt, IoErrorKind, Outcome, ReplyPart, Report,
-};
-use plimsoll_core::engine::event::{Event, Now};
+use plimsoll_core::access::Identity;
+use plimsoll_core::broker::Broker;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Effects, Halt, IoErrorKind, Outcome, ReplyPart, Report};
+use plimsoll_core::event::{Event, Now};
 use std::collections::{BTreeMap, VecDeque};
 
 /// No scenario needs more steps than this. After so many, the broker must be in an endless loop.
@@ -405,7 +403,7 @@ impl Effects for Harness {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::engine::effect::FileId;
+    use plimsoll_core::effect::FileId;
 
     fn s(path: &str) -> String {
         path.to_owned()

@@ -1,8 +1,8 @@
 //! What a client asks and is told, in words that belong to no protocol.
 
 use crate::stored::image::MessageContent;
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::format::names;
+use plimsoll_core::api::Level;
+use plimsoll_core::format::names;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 

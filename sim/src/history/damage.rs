@@ -2,8 +2,8 @@
 
 use super::History;
 use crate::excuse::Excuse;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
 
 #[derive(Clone, Default)]

@@ -7,8 +7,8 @@ use super::transactions::{FencingRequest, Transaction, TransactionOutcome};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::api::Level;
+use plimsoll_core::format::layout;
 use std::ops::Range;
 
 impl History {

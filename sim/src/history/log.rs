@@ -2,9 +2,9 @@
 
 use super::call::{Group, Moment, Queue, TopicOp};
 use super::register::Cells;
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::format::frame::LogId;
-use plimsoll_core::engine::format::{layout, names};
+use plimsoll_core::api::Level;
+use plimsoll_core::format::frame::LogId;
+use plimsoll_core::format::{layout, names};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const PARTITIONS_MAX: usize = 3;

@@ -19,7 +19,7 @@ use call::{
 };
 use log::{Log, Topic, TopicPlan};
 use members::Members;
-use plimsoll_core::engine::api::Level;
+use plimsoll_core::api::Level;
 use register::{Cell, NONE};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

@@ -4,8 +4,8 @@ use super::wire::{self, Parts};
 use crate::machine::Machine;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hmac_sha256::{HMAC, Hash};
-use plimsoll_core::engine::access::{Identity, User, Users};
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::access::{Identity, User, Users};
+use plimsoll_core::effect::ConnectionId;
 use serde_json::{Value, json};
 
 /// That of every user in the simulated file.

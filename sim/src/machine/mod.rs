@@ -22,16 +22,16 @@ use crate::mutant::{Mutation, Tampering};
 use crate::notice::Notice;
 use crate::passwords;
 use bytes::Bytes;
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
-use plimsoll_core::engine::effect::{
+use plimsoll_core::access::Identity;
+use plimsoll_core::broker::Broker;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
+use plimsoll_core::effect::{
     ConnectionId, CopyId, Effect, EffectId, FileId, HaltKind, IoError, IoErrorKind, Outcome, Report,
 };
-use plimsoll_core::engine::event::{Event, Now};
-use plimsoll_core::engine::recovery::Tool;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::event::{Event, Now};
+use plimsoll_core::recovery::Tool;
+use plimsoll_core::settings::Setting;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;

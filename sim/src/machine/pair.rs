@@ -4,12 +4,12 @@ use super::link_end::LinkEnd;
 use super::relay::RelayConnection;
 use super::{Ended, Machine, ProcessStage, Reach};
 use crate::disk::{Replay, SimDisk};
-use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::TAKEOVER_AFTER_MS_MIN;
-use plimsoll_core::engine::copies::{Choice, Chooser, RelayChannel, Succession};
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::event::{Event, LinkEvent};
-use plimsoll_core::engine::pair::{Decision, LinkTarget, PairStatus};
+use plimsoll_core::broker::Broker;
+use plimsoll_core::config::TAKEOVER_AFTER_MS_MIN;
+use plimsoll_core::copies::{Choice, Chooser, RelayChannel, Succession};
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::event::{Event, LinkEvent};
+use plimsoll_core::pair::{Decision, LinkTarget, PairStatus};
 
 /// What a machine has because it is in a pair.
 pub(crate) struct PairState {

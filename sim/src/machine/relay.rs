@@ -3,7 +3,7 @@
 use super::Machine;
 use super::link_end::LinkEnd;
 use bytes::Bytes;
-use plimsoll_core::engine::event::{Event, RelayEvent};
+use plimsoll_core::event::{Event, RelayEvent};
 
 #[derive(Default)]
 pub(super) struct RelayConnection {

@@ -1,6 +1,6 @@
 //! A disk that hangs in part, as real ones do. [`Condition::Hangs`](super::Condition::Hangs) answers nothing at all.
 
-use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::effect::Effect;
 
 /// Which effects never end. All others do.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -4,8 +4,8 @@
 //! stored. Without a force, the store may keep any beginning of what was asked for.
 
 use crate::disk::{Choices, Options, Replay, SimDisk};
-use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, Version};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, Version};
+use plimsoll_core::format::layout;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;

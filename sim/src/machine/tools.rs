@@ -3,11 +3,11 @@
 use super::Machine;
 use crate::disk::SimDisk;
 use crate::driver;
-use plimsoll_core::engine::damage::repair::{Decisions, GroupOffset, Healer, Options, Repair, Repairer};
-use plimsoll_core::engine::effect::{CopyId, Effect};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::recovery::Tool;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::damage::repair::{Decisions, GroupOffset, Healer, Options, Repair, Repairer};
+use plimsoll_core::effect::{CopyId, Effect};
+use plimsoll_core::format::layout;
+use plimsoll_core::recovery::Tool;
+use plimsoll_core::settings::Setting;
 
 impl Machine {
     /// All directories, and the store.

@@ -1,7 +1,7 @@
 //! The other threads of a process, which run the broker's computations. Their results come late, and in any order.
 
-use plimsoll_core::engine::broker::{Broker, Computation};
-use plimsoll_core::engine::effect::EffectId;
+use plimsoll_core::broker::{Broker, Computation};
+use plimsoll_core::effect::EffectId;
 use std::collections::BTreeMap;
 
 /// So small that most reads and batches of the simulation are handed off.

@@ -6,9 +6,9 @@ use crate::disk::{SimDisk, Vandal};
 use crate::machine::{Condition, Reach, Stall};
 use crate::passwords;
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::format::layout;
+use plimsoll_core::settings::Setting;
 
 /// How long the store takes for a request when it is overloaded.
 pub(super) const SLOW_STORE_MS: u64 = 400;

@@ -1,7 +1,7 @@
 //! The clients: on each machine that serves, one publishes `REPLICATED`, one `DURABLE`, and one changes a setting.
 
 use crate::machine::Machine;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 use std::collections::VecDeque;
 
 /// The setting of the default topic that is changed, always to a higher value. It has no other effect here.

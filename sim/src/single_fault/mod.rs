@@ -23,7 +23,7 @@ use crate::verdict::Verdict;
 use expectation::Expectation;
 use faults::ActiveFault;
 use load::Service;
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use site::Site;
 
 /// Longer than the age of an old image, and than it takes until segments have rolled.

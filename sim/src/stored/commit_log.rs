@@ -2,8 +2,8 @@
 
 use super::{Layer, StoredLog, take};
 use crate::disk::SimDisk;
-use plimsoll_core::engine::format::frame::{self, Frame, Kind, LogId};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::frame::{self, Frame, Kind, LogId};
+use plimsoll_core::format::layout;
 use std::collections::BTreeMap;
 
 /// The records of one log. It remembers how far the commit log was read, and continues there.

@@ -2,11 +2,11 @@
 
 use super::{Layer, StoredLog, messages_in, parse_toml};
 use crate::disk::SimDisk;
-use plimsoll_core::engine::format::frame::{Frame, LogId, log_number};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::message::Message;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::transaction::{Marker, TransactionKey};
+use plimsoll_core::format::frame::{Frame, LogId, log_number};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::message::Message;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::transaction::{Marker, TransactionKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a message consists of. Simulated clients publish only text.

@@ -9,13 +9,13 @@ pub(crate) mod image;
 
 use crate::disk::SimDisk;
 use commit_log::LogRecords;
-use plimsoll_core::engine::format::compression::Decoders;
-use plimsoll_core::engine::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::message::Message;
-use plimsoll_core::engine::format::offset_file::parse_offset;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::watermark::{self, Watermark};
+use plimsoll_core::format::compression::Decoders;
+use plimsoll_core::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::message::Message;
+use plimsoll_core::format::offset_file::parse_offset;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::watermark::{self, Watermark};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 

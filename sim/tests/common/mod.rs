@@ -1,16 +1,16 @@
 //! Helpers that several test files use.
 #![allow(dead_code, reason = "each test file uses its own part")]
 
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::damage::repair;
-use plimsoll_core::engine::damage::repair::{Decisions, Healed, Options, Repairer};
-use plimsoll_core::engine::effect::{ConnectionId, Effect, FileId, IoErrorKind};
-use plimsoll_core::engine::event::Event;
-use plimsoll_core::engine::format::frame::Salt;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::recovery::Tool;
-use plimsoll_core::engine::settings::{Setting, Settings};
+use plimsoll_core::config::Config;
+use plimsoll_core::damage::repair;
+use plimsoll_core::damage::repair::{Decisions, Healed, Options, Repairer};
+use plimsoll_core::effect::{ConnectionId, Effect, FileId, IoErrorKind};
+use plimsoll_core::event::Event;
+use plimsoll_core::format::frame::Salt;
+use plimsoll_core::format::layout;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::recovery::Tool;
+use plimsoll_core::settings::{Setting, Settings};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};

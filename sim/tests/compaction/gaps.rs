@@ -3,8 +3,8 @@
 use super::{C, compacted, fill, left};
 use crate::common::{reports, small};
 use crate::kafka_client::{Kafka, at, only_partition, record};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::config::Config;
+use plimsoll_core::format::layout;
 use plimsoll_sim::kafka::compression::{GZIP, LZ4, NONE, SNAPPY, ZSTD};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};

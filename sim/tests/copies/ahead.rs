@@ -1,10 +1,10 @@
 //! The primary is lost, and the copy that takes over is behind another one, which has seen a later start (P18, P20).
 
 use super::{config, for_each_interrupted_start, numbered, set, started};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_core::format::layout;
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded};
 

@@ -2,9 +2,9 @@
 
 use super::{config, started_with_store};
 use crate::kafka_client::{at, only_partition, record, request};
-use plimsoll_core::engine::config::{Config, XaddLevel};
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId};
+use plimsoll_core::config::{Config, XaddLevel};
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 use plimsoll_sim::kafka::records::{self, ANYBODY};

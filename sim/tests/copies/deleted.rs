@@ -2,11 +2,11 @@
 
 use super::{complete, config, machine, set, started, with_store};
 use crate::common::repairer_that_aborts;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::damage::repair;
-use plimsoll_core::engine::damage::repair::Healer;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::damage::repair;
+use plimsoll_core::damage::repair::Healer;
+use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Ended, Machine, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 

@@ -1,9 +1,9 @@
 //! The primary is lost after deletions, purges and checkpoints that one copy has missed, and another one has got (P18).
 
 use super::{config, for_each_interrupted_start, set, started};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 use rand::prelude::*;

@@ -2,8 +2,8 @@
 //! (P3, P5, P12, P20).
 
 use super::{machine, set, started};
-use plimsoll_core::engine::effect::{CopyId, Effect, EffectId};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::{CopyId, Effect, EffectId};
+use plimsoll_core::format::layout;
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Replay, SimDisk};
 

@@ -1,10 +1,10 @@
 //! A start has no room to fetch a message from a copy, or to finish a deletion (P7, P11, P20).
 
 use super::{config, for_each_interrupted_start, machine, set, started};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
 use plimsoll_sim::copies::{Condition, Ended, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Vandal};
 

@@ -3,7 +3,7 @@
 use super::compressed::step;
 use super::kafka_txn::call;
 use super::{complete, for_each_interrupted_start, machine, started};
-use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::effect::CopyId;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Replay, Seeded};
 use plimsoll_sim::kafka::codes::UNKNOWN_MEMBER_ID;

@@ -1,8 +1,8 @@
 //! Copies heal (P20): single cases, each at every byte or after every effect.
 
 use super::{complete, machine, set, started, started_with_store, with_store};
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect};
-use plimsoll_core::engine::format::watermark::ANCHORED_POSITION;
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect};
+use plimsoll_core::format::watermark::ANCHORED_POSITION;
 
 use plimsoll_sim::copies::{Condition, Ended, Machine, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};

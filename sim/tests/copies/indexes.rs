@@ -1,9 +1,9 @@
 //! Nothing heals an index, so one directory can lack it for long. That must not cost a copy.
 
 use super::{config, started, started_with_store};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::CopyId;
 use plimsoll_sim::copies::{Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Seeded, Vandal};
 

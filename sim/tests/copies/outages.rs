@@ -3,7 +3,7 @@
 
 use super::bursts::{codes, produce, serving, stored, tick};
 use crate::kafka_client::{at, record, request};
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::kafka::codes::{NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER};
 use plimsoll_sim::kafka::{records, wire};

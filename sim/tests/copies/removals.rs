@@ -2,10 +2,10 @@
 
 use super::compressed::wait_ms;
 use super::{config, machine, set, started};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout::{HISTORY, HISTORY_SPARE};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout::{HISTORY, HISTORY_SPARE};
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, SimDisk, Vandal};
 

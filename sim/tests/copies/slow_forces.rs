@@ -1,7 +1,7 @@
 //! The broker removes or replaces a segment while the scrub forces it. That force fails, and nothing is wrong.
 
 use super::{machine, started};
-use plimsoll_core::engine::effect::{CopyId, Effect, EffectId, FileId};
+use plimsoll_core::effect::{CopyId, Effect, EffectId, FileId};
 use plimsoll_sim::copies::Machine;
 
 const FIRST: &str = "topics/t/log/00000000000000000000.log";

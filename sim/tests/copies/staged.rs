@@ -2,8 +2,8 @@
 
 use super::{machine, set, started};
 use crate::commit_log::tx;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Replay, Seeded, SimDisk};
 use std::collections::BTreeSet;

@@ -1,9 +1,9 @@
 //! A copy that hangs in part is given up like one that answers nothing (P18).
 
 use super::{complete, config, machine, started};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{CopyId, Effect};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{CopyId, Effect};
 use plimsoll_sim::copies::{Machine, Stall};
 use plimsoll_sim::disk::{Options, POSIX};
 

@@ -1,9 +1,9 @@
 //! `--store-interval` trades the delay of `REPLICATED` for fewer uploads.
 
 use super::{config, started_with_store};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::copies::{Ended, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
 

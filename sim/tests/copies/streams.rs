@@ -2,8 +2,8 @@
 
 use super::compressed::wait_ms;
 use super::{complete, config, set, started};
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId};
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay};
 

@@ -1,8 +1,8 @@
 //! A copy that is still being made has the newest records only in `topics.new`. They heal too (P20).
 
 use super::{machine, started};
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, EffectId};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
+use plimsoll_core::format::layout;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Replay, Vandal};
 

@@ -3,9 +3,9 @@
 use crate::{Rig, UNCOUNTED_BYTES_MAX, join_of, request, sync_of};
 use allocation_counter::measure;
 use bytes::Bytes;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::ConnectionId;
-use plimsoll_core::engine::event::Event;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::event::Event;
 use plimsoll_sim::kafka::acls::{self, ALLOW, LITERAL, READ};
 use plimsoll_sim::kafka::compression::{GZIP, LZ4, NONE, ZSTD};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};

@@ -1,9 +1,9 @@
 //! One user builds state of one kind until that is refused. The memory stays bounded, and another user can go on (P13).
 
 use crate::{Rig, UNCOUNTED_BYTES_MAX, join_of, sync_of};
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::kafka::codes::SHARE_SESSION_LIMIT_REACHED;
 use plimsoll_sim::kafka::records::{self, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};

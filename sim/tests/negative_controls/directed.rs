@@ -1,10 +1,10 @@
 //! Bugs that seeds find too rarely. Each has a story, which returns whether the broker has done right.
 
 use crate::queues;
-use plimsoll_core::engine::access::Users;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, EffectId};
+use plimsoll_core::access::Users;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
 use plimsoll_core::planted::Planted;
 use plimsoll_sim::batch;
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};

@@ -1,6 +1,6 @@
 //! The stories of `directed.rs` that are about work queues.
 
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_core::planted::Planted;
 use plimsoll_sim::harness::Harness;
 

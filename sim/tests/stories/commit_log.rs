@@ -2,8 +2,8 @@
 
 use super::scene::{Scene, Told, broken};
 use super::{SEGMENT, is_force, is_write};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{Effect, HaltKind};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, HaltKind};
 use plimsoll_sim::disk::POSIX;
 
 const COMMIT_LOG: &str = "topics/.commit";

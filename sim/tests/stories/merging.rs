@@ -1,8 +1,8 @@
 //! The crash stories of merges.
 
 use super::scene::{Scene, Told, error};
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
 use plimsoll_sim::disk::POSIX;
 
 /// Four closed segments with one message each, in a topic that is compacted from now on.

@@ -2,15 +2,15 @@
 //! is named in words, and a record of what clients were promised.
 
 use bytes::Bytes;
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId, FileId, Halt, HaltKind, IoErrorKind, ReplyPart};
-use plimsoll_core::engine::event::{Event, Now};
-use plimsoll_core::engine::format::frame::Salt;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::watermark::Slot;
-use plimsoll_core::engine::format::{layout, watermark};
+use plimsoll_core::access::Identity;
+use plimsoll_core::broker::Broker;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, EffectId, FileId, Halt, HaltKind, IoErrorKind, ReplyPart};
+use plimsoll_core::event::{Event, Now};
+use plimsoll_core::format::frame::Salt;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::watermark::Slot;
+use plimsoll_core::format::{layout, watermark};
 use plimsoll_sim::disk::{Fault, Options, Profile, Replay, Seeded, SimDisk, Vandal};
 use std::collections::{BTreeMap, VecDeque};
 

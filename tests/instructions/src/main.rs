@@ -4,16 +4,16 @@
 //!     count-instructions                  the names of the cases
 //!     count-instructions CASE MESSAGES
 
-#[path = "../../../core/src/engine/testing/files.rs"]
+#[path = "../../../core/src/testing/files.rs"]
 mod files;
 
 use bytes::Bytes;
 use files::Files;
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{self, ConnectionId, Effect, EffectId, ReplyPart};
-use plimsoll_core::engine::event::{Event, Now};
+use plimsoll_core::access::Identity;
+use plimsoll_core::broker::Broker;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{self, ConnectionId, Effect, EffectId, ReplyPart};
+use plimsoll_core::event::{Event, Now};
 use std::collections::VecDeque;
 use std::process::ExitCode;
 

@@ -4,7 +4,7 @@
 use crate::device::{self, Failure};
 use crate::script::Interpreter;
 use plimsoll::server::disk::Disk;
-use plimsoll_core::engine::effect::{Effect, EffectId};
+use plimsoll_core::effect::{Effect, EffectId};
 use plimsoll_sim::disk::Tree;
 use rustix::fs::{Mode, OFlags};
 use std::io::{BufRead, BufReader, Write};

@@ -6,7 +6,7 @@ use crate::crash::{Crashes, Planned, plan};
 use crate::device::{Disk, Failure, FileSystem};
 use crate::script::{BY_HAND, Interpreter, Script, generate, parse};
 use crate::store::Image;
-use plimsoll_core::engine::effect::EffectId;
+use plimsoll_core::effect::EffectId;
 use plimsoll_sim::disk::{Options, POSIX, Profile, Seeded, SimDisk, Tree};
 use std::fmt;
 use std::path::PathBuf;

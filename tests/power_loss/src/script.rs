@@ -11,7 +11,7 @@
 //! such step, because it assumes that this can happen at any moment.
 
 use bytes::Bytes;
-use plimsoll_core::engine::effect::{Effect, FileId};
+use plimsoll_core::effect::{Effect, FileId};
 use plimsoll_sim::disk::Seeded;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -199,7 +199,7 @@ impl Made {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::engine::effect::EffectId;
+    use plimsoll_core::effect::EffectId;
     use plimsoll_sim::disk::{Options, POSIX, SimDisk};
 
     #[test]

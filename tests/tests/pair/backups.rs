@@ -3,7 +3,7 @@
 use super::Site;
 use crate::export::run;
 use crate::failover::{publish, values};
-use plimsoll_core::engine::format::copies_file::Membership;
+use plimsoll_core::format::copies_file::Membership;
 use plimsoll_tests::broker::{Broker, Connection};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -4,10 +4,10 @@
 //! so two directories of one broker always have an id in common, whichever version wrote them. Only a repair can give
 //! a log a new id. It keeps the messages with their times, so then those are compared.
 
-use plimsoll_core::engine::format::frame::{HEADER_BYTES, LogId, frame_size};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::watermark::Watermark;
+use plimsoll_core::format::frame::{HEADER_BYTES, LogId, frame_size};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::watermark::Watermark;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;

@@ -9,7 +9,7 @@ use super::load::Limit;
 use super::speech::Protocol;
 use clap::{Parser, ValueEnum};
 use indicatif::ProgressBar;
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use super::super::failure::Failure;
 use super::case::Variant;
 use super::socket::Socket;
 use plimsoll_client::{Client, Code, Options};
-use plimsoll_core::engine::format::layout::DEFAULT_TOPIC;
+use plimsoll_core::format::layout::DEFAULT_TOPIC;
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::{OsStr, OsString};
 use std::io::{self, BufRead, BufReader};

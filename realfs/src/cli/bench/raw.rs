@@ -4,7 +4,7 @@ use super::super::failure::Failure;
 use super::interrupt::Interrupt;
 use super::load::{Limit, histogram};
 use hdrhistogram::Histogram;
-use plimsoll_core::engine::format::frame::OVERHEAD_BYTES;
+use plimsoll_core::format::frame::OVERHEAD_BYTES;
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;

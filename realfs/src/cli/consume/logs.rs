@@ -5,7 +5,7 @@ use super::super::held_back::is_held_back;
 use super::super::partitions;
 use super::super::positions::MessageName;
 use plimsoll_client::{Client, Error};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use std::time::{Duration, Instant};
 
 /// The logs that `consume` reads in turn.

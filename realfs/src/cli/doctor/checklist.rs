@@ -5,7 +5,7 @@ use super::super::{backup, escape, time};
 use crate::ages::{number, value};
 use crate::server::connect_as_operator;
 use plimsoll_client::{Client, Error, Measured, Options};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, ErrorKind};

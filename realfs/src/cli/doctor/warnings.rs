@@ -3,7 +3,7 @@
 use super::disk::Disk;
 use super::mount::{Danger, Mount};
 use indicatif::HumanBytes;
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 
 /// Flash memory needs longer than this for a force. So a faster one has reached a cache only.
 const FORCE_US_MIN: f64 = 20.0;

@@ -3,9 +3,9 @@
 use crate::cli::commit_log::records_in;
 use crate::cli::offline::{Access, open_unused};
 use crate::cli::partitions::Log;
-use plimsoll_core::engine::damage::repair::Records;
-use plimsoll_core::engine::format::topic_file::TopicToml;
-use plimsoll_core::engine::format::{layout, names};
+use plimsoll_core::damage::repair::Records;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::{layout, names};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 

@@ -7,7 +7,7 @@ use super::line::Line;
 use super::reader::Reader;
 use crate::clock;
 use plimsoll_client::{Client, Error, Message, Position, TopicStatus};
-use plimsoll_core::engine::format::job;
+use plimsoll_core::format::job;
 use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher, RandomState};
 

@@ -4,7 +4,7 @@ use super::super::failure::{Failure, complain};
 use super::super::{time, values};
 use crate::clock;
 use plimsoll_client::{Client, Code};
-use plimsoll_core::engine::format::job;
+use plimsoll_core::format::job;
 use std::time::Duration;
 
 /// When the messages are due. The broker's limits are checked here too, so that a mistake is a usage error that names its flag.

@@ -3,7 +3,7 @@
 use super::super::failure::complain;
 use super::Args;
 use plimsoll_client::Client;
-use plimsoll_core::engine::format::names::is_plain;
+use plimsoll_core::format::names::is_plain;
 use rustix::fs::{FileType, fstat};
 use std::io::{self, IsTerminal};
 use std::path::Path;

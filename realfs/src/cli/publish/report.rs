@@ -5,7 +5,7 @@ use super::super::positions::Ranges;
 use super::super::time;
 use super::once::Skipped;
 use plimsoll_client::{Level, Summary};
-use plimsoll_core::engine::settings::{SETTINGS, Setting};
+use plimsoll_core::settings::{SETTINGS, Setting};
 use std::io::{self, Write};
 use std::time::Duration;
 

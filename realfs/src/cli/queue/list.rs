@@ -8,7 +8,7 @@ use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
 use super::super::{escape, hints, time};
 use plimsoll_client::{Batch, Client, Delivered, Error, Failed, QueueStatus};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 

@@ -9,7 +9,7 @@ use super::super::{escape, hints, partitions, values};
 use crate::queue_settings::with_defaults;
 use clap::{Arg, ArgMatches, Command};
 use plimsoll_client::{Cause, Client, Code, Error, SeekTo};
-use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting};
+use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting};
 use serde_json::{Map, Value, json};
 use std::io::Write;
 

@@ -19,7 +19,7 @@ use plimsoll_client::worker_policy::{
     is_temporary,
 };
 use plimsoll_client::{Client, Code, Error, Message, Notice, Options, SeekTo, Stopper, Transaction, Worker};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::format::layout;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

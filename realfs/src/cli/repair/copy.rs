@@ -2,8 +2,8 @@
 
 use crate::calls;
 use crate::owner::Owner;
-use plimsoll_core::engine::damage::repair::RepairMarker;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::damage::repair::RepairMarker;
+use plimsoll_core::format::layout;
 use rustix::io::Errno;
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Seek, Write};

@@ -7,7 +7,7 @@ use super::openapi::schema;
 use crate::http::answer::Refusal;
 use crate::http::body::optional_integer;
 use plimsoll_client::Due;
-use plimsoll_core::engine::format::job::{DELAYS_MS, TIMES_MS};
+use plimsoll_core::format::job::{DELAYS_MS, TIMES_MS};
 use serde::{Deserialize, Deserializer, de};
 use std::ops::RangeInclusive;
 use std::time::{Duration, SystemTime};

@@ -5,7 +5,7 @@ use super::position::Position;
 use crate::http::body::{INTEGER_MAX, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
 use plimsoll_client::SeekTo;
-use plimsoll_core::engine::settings::{SETTINGS, Setting};
+use plimsoll_core::settings::{SETTINGS, Setting};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 

@@ -10,7 +10,7 @@ use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
 use plimsoll_client::{Cause, TopicStatus, TopicSummary};
-use plimsoll_core::engine::settings::{Definition, SETTINGS};
+use plimsoll_core::settings::{Definition, SETTINGS};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;

@@ -4,7 +4,7 @@
 use super::{Disk, FileId};
 use crate::calls::PartialRead;
 use bytes::Bytes;
-use plimsoll_core::engine::effect::{EffectId, Outcome};
+use plimsoll_core::effect::{EffectId, Outcome};
 use rustix::fd::{AsFd, OwnedFd};
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
 use super::*;
-use plimsoll_core::engine::effect::{DirEntry, Effect, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{DirEntry, Effect, IoError, IoErrorKind, Outcome};
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::os::unix::fs::FileExt;

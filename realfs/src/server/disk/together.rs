@@ -10,8 +10,8 @@
 
 use super::{Class, Disk, DisplayPath, JobResult, NameWork};
 use crate::calls::{self, failure};
-use plimsoll_core::engine::effect::{EffectId, FileId, IoError, Outcome};
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::{EffectId, FileId, IoError, Outcome};
+use plimsoll_core::format::layout;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
 use std::collections::VecDeque;

@@ -6,7 +6,7 @@
 
 use super::{Class, Disk, JobResult};
 use crate::calls::{self, failure};
-use plimsoll_core::engine::effect::{FileId, IoError, IoErrorKind};
+use plimsoll_core::effect::{FileId, IoError, IoErrorKind};
 use rustix::fd::{AsFd, BorrowedFd};
 use rustix::io::Errno;
 use std::collections::VecDeque;

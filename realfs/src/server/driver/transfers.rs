@@ -6,8 +6,8 @@ use crate::server::clock::monotonic_ns;
 use crate::server::handshake::{CertificateNames, HandshakeError};
 use crate::server::net::{self, Flushed, Received};
 use crate::server::workers::Transfer;
-use plimsoll_core::engine::effect::ConnectionId;
-use plimsoll_core::engine::event::Event;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::event::Event;
 
 /// The most bytes that one round receives.
 const ROUND_BYTES: usize = 1 << 20;

@@ -1,6 +1,6 @@
 use super::*;
 use crate::{Store, place};
-use plimsoll_core::engine::effect::{Completion, Effect, EffectId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{Completion, Effect, EffectId, IoError, IoErrorKind, Outcome};
 use std::sync::mpsc::{Receiver, channel};
 
 mod faults;

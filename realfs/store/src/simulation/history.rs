@@ -1,7 +1,7 @@
 //! What the processes have written and read, and whether one store can explain it.
 
 use bytes::Bytes;
-use plimsoll_core::engine::effect::Version as FileVersion;
+use plimsoll_core::effect::Version as FileVersion;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The length and the checksum of a file.

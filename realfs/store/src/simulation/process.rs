@@ -10,7 +10,7 @@ use crate::objects::Objects;
 use crate::place::StoreLocation;
 use bytes::Bytes;
 use chrono::TimeDelta;
-use plimsoll_core::engine::effect::{Completion, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{Completion, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use slatedb::admin::Admin;
 use std::collections::BTreeMap;
 use std::sync::Arc;

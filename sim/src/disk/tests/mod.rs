@@ -3,7 +3,7 @@
 mod table;
 
 use super::*;
-use plimsoll_core::engine::effect::{DirEntry, Effect, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{DirEntry, Effect, IoError, IoErrorKind, Outcome};
 use table::{describe, new_data, old_data, words};
 
 /// A disk with a process that does one thing after the other.

@@ -5,10 +5,10 @@ use crate::disk::{SimDisk, Tree};
 use crate::history::log::Log;
 use crate::machine::Machine;
 use crate::stored::messages_in;
-use plimsoll_core::engine::format::commit_record::{self, Entry};
-use plimsoll_core::engine::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::topic_file::TopicToml;
+use plimsoll_core::format::commit_record::{self, Entry};
+use plimsoll_core::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
+use plimsoll_core::format::layout;
+use plimsoll_core::format::topic_file::TopicToml;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A whole record.

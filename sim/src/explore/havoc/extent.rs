@@ -4,8 +4,8 @@ use super::census::{Census, Record};
 use crate::disk::SimDisk;
 use crate::history::History;
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]

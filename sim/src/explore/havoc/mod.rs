@@ -23,10 +23,10 @@ use crate::disk::Vandal;
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::machine::{Condition, Ended};
-use plimsoll_core::engine::api::Level;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::names::escape;
+use plimsoll_core::api::Level;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
+use plimsoll_core::format::names::escape;
 use std::collections::BTreeSet;
 
 const HEALED: Survival = Survival { promise: Some("P20"), ..Survival::DURABLE };

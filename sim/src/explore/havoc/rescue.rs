@@ -8,10 +8,10 @@ use crate::explore::state::{Flow, World, fail};
 use crate::machine::Ended;
 use crate::stored::Layer;
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::copies_file::Membership;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::names::escape;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::copies_file::Membership;
+use plimsoll_core::format::layout;
+use plimsoll_core::format::names::escape;
 
 impl World {
     pub(super) fn the_operator_saves_the_rest(&mut self) -> Flow {

@@ -8,10 +8,10 @@ use crate::explore::state::World;
 use crate::history::call::{Group, Queue};
 use crate::history::log::Log;
 use crate::stored::{self, Journal, Layer, StoredLog};
-use plimsoll_core::engine::format::frame::Salt;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::format::offset_file::parse_offset;
-use plimsoll_core::engine::format::watermark::Watermark;
+use plimsoll_core::format::frame::Salt;
+use plimsoll_core::format::layout;
+use plimsoll_core::format::offset_file::parse_offset;
+use plimsoll_core::format::watermark::Watermark;
 
 impl World {
     /// Counts the messages behind such damage as destroyed by it.

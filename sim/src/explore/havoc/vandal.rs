@@ -8,10 +8,10 @@ use crate::explore::state::{Flow, World, fail};
 use crate::feature::Hazard;
 use crate::paths;
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::copies_file::Membership;
-use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::copies_file::Membership;
+use plimsoll_core::format::layout;
+use plimsoll_core::settings::Setting;
 use std::collections::BTreeSet;
 
 impl World {

@@ -3,9 +3,9 @@
 use super::*;
 use crate::disk::Vandal;
 use crate::machine::Condition;
-use plimsoll_core::engine::copies::PairPromise;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::copies::PairPromise;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
 
 fn direct() -> Config {
     Config { replicates_directly: true, ..retaining(0) }

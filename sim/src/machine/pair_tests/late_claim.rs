@@ -3,8 +3,8 @@
 use super::{STEP_NS, Site, retaining};
 use crate::disk::Replay;
 use crate::machine::Machine;
-use plimsoll_core::engine::config::TAKEOVER_AFTER_MS_MIN;
-use plimsoll_core::engine::effect::{Effect, HaltKind};
+use plimsoll_core::config::TAKEOVER_AFTER_MS_MIN;
+use plimsoll_core::effect::{Effect, HaltKind};
 
 fn is_about_to_claim(machine: &Machine) -> bool {
     machine.runnable().first().is_some_and(|next| matches!(machine.peek(*next), Some((Effect::Claim, _))))

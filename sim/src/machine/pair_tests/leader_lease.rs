@@ -5,7 +5,7 @@ use crate::kafka::codes::*;
 use crate::kafka::records::{self, Record};
 use crate::kafka::wire::{self, Parts};
 use crate::machine::Condition;
-use plimsoll_core::engine::config::TAKEOVER_AFTER_MS_MIN;
+use plimsoll_core::config::TAKEOVER_AFTER_MS_MIN;
 use serde_json::{Value, json};
 
 /// What a reader is told whose offset and leader epoch are beyond those of the broker.

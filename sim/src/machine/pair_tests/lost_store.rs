@@ -3,8 +3,8 @@
 use super::{Site, retaining};
 use crate::disk::Seeded;
 use crate::machine::{Ended, Machine};
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
 
 const HOME: CopyId = CopyId(0);
 

@@ -10,10 +10,10 @@ mod settings;
 
 use super::{Machine, PairState, Reach, SimLink, Store};
 use crate::disk::{Options, POSIX, Replay, Seeded};
-use plimsoll_core::engine::access::Identity;
-use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::access::Identity;
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::settings::Setting;
 
 const STEP_NS: u64 = 20_000_000;
 

@@ -2,8 +2,8 @@
 
 use super::{Site, retaining};
 use crate::machine::Condition;
-use plimsoll_core::engine::access::{Identity, Users};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
 
 #[test]
 fn p12_a_successor_that_never_heard_the_primary_keeps_its_messages_until_the_operator_accepts() {

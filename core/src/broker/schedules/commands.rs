@@ -1,0 +1,225 @@
+//! SCHEDULE: sets, pauses, resumes, runs and deletes a schedule.
+
+use super::runs::{SCHEDULE_WORK, blocking_queue, job_of};
+use super::table::{AT_ONCE, memory_of};
+use super::{Scheduling, has_lost_topic};
+use crate::api::{Level, PartitionLabel, Reply, ScheduleCommand, ScheduleView};
+use crate::broker::capacity;
+use crate::budget::meter;
+use crate::budget::reserve::StateGrowth;
+use crate::commit_log::NotBegun;
+use crate::context::notice::Notice;
+use crate::error::{Code, ErrorKind, RequestError};
+use crate::format::layout::SCHEDULES;
+use crate::format::schedule::{Schedule, ScheduleDefinition, ScheduleKey};
+use crate::io::LogKey;
+use crate::log::LogHandle;
+use crate::log::commit::PendingReply;
+use crate::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
+use crate::session::audit_schedule;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// METRICS and a clock that is set back go through all in one turn (P13).
+const SCHEDULES_MAX: usize = 100_000;
+/// The job stays in memory, and each run stores it twice.
+const MESSAGE_BYTES_MAX: usize = 64 << 10;
+
+const NOT_STORED: &str = "a change of the schedules has taken effect, but the disk has no room for it, so a restart \
+                          would undo it; make room, and repeat the request";
+
+impl From<RequestError> for NotBegun {
+    fn from(error: RequestError) -> NotBegun {
+        NotBegun::Refused(error)
+    }
+}
+
+impl Scheduling<'_> {
+    pub(in crate::broker) fn execute(
+        &mut self,
+        op: &Operation,
+        key: &ScheduleKey,
+        command: &ScheduleCommand,
+    ) -> HandlerResult {
+        self.check_readable()?;
+        self.cx.io.spend(4 * SCHEDULE_WORK);
+        self.watch_clock();
+        let topic_number = self.partitions.topic(&key.topic)?.topic_number();
+        let stored = self.schedules.table.get(key).map(|entry| entry.stored.clone());
+        let result = match (command, stored.filter(|stored| !has_lost_topic(self.partitions, key, stored))) {
+            (ScheduleCommand::SetSchedule { definition }, before) => {
+                self.set(op, key, topic_number, definition, before)
+            }
+            (_, None) => Err(self.missing(key)),
+            (ScheduleCommand::PauseSchedule { pauses }, Some(before)) => self.pause(op, key, before, *pauses),
+            (ScheduleCommand::RunScheduleNow, Some(before)) => self.run_now(op, key, before),
+            (ScheduleCommand::DeleteSchedule, Some(_)) => self.delete(op, key),
+        };
+        self.set_timer();
+        result.or_else(|not_begun| match not_begun {
+            NotBegun::Refused(error) => Err(error),
+            NotBegun::Wait(cause) => Ok(Outcome::wait([cause])),
+            NotBegun::OverTotal(log, over) => capacity::make_room_for_publish(self.cx, self.partitions, &log, &over),
+        })
+    }
+
+    /// Called when a step of this log has found the disk full. Without reserved space a change learns that only from
+    /// its write, and nobody knows when there is room again. So its client is told, and does not wait (P22).
+    pub(in crate::broker) fn refuse_unstored_changes(&mut self, key: LogKey) {
+        let log = self.partitions.named(SCHEDULES).map(|partition| partition.log()).filter(|log| log.key() == key);
+        let Some(waiting) = log.and_then(LogHandle::take_waiters_without_room) else { return };
+        let error = RequestError::new(Code::DiskFull, NOT_STORED);
+        for operation in waiting {
+            self.cx.outbox.refuse(operation, error.clone());
+        }
+        self.cx.notify(Notice::RefuseWaiters(WakeCondition::Durable(key.partition), error));
+    }
+
+    /// A client that repeats a deletion takes this error for success, so it waits until that is durable.
+    fn missing(&self, key: &ScheduleKey) -> NotBegun {
+        if let Some(log) = self.log_with_unforced_changes() {
+            return NotBegun::Wait(WakeCondition::Durable(log.key().partition));
+        }
+        let sentence = format!("topic {} has no schedule {}; plimsoll schedule list shows all", key.topic, key.name);
+        RequestError::new(ErrorKind::NoSchedule, sentence).into()
+    }
+
+    fn log_with_unforced_changes(&self) -> Option<&LogHandle> {
+        Some(self.partitions.named(SCHEDULES)?.log()).filter(|log| log.durable() < self.schedules.changed_until)
+    }
+
+    fn set(
+        &mut self,
+        op: &Operation,
+        key: &ScheduleKey,
+        topic_number: u64,
+        definition: &ScheduleDefinition,
+        before: Option<Schedule>,
+    ) -> Result<Outcome, NotBegun> {
+        let definition = Rc::new(self.checked(key, definition)?);
+        let now_ms = self.now_ms();
+        let schedule = match &before {
+            Some(before) if before.definition == definition => return Ok(self.reply(op, key, false)),
+            Some(before)
+                if (&before.definition.cron, &before.definition.zone) == (&definition.cron, &definition.zone) =>
+            {
+                Schedule { definition, ..before.clone() }
+            }
+            Some(before) => Schedule { definition, after_ms: now_ms, ..before.clone() },
+            None => Schedule { topic_number, definition, after_ms: now_ms, ..Schedule::default() },
+        };
+        self.check_room(key, &schedule, before.as_ref())?;
+        self.schedules.changed_until = self.store(key, Some(&schedule))?;
+        audit_schedule(self.cx, &op.caller, "SCHEDULE_SET", key, Some(&schedule.definition));
+        self.schedules.table.insert(key, schedule);
+        Ok(self.reply(op, key, true))
+    }
+
+    /// The definition as it is stored. Fails if no run of it could be published.
+    fn checked(&mut self, key: &ScheduleKey, wanted: &ScheduleDefinition) -> Result<ScheduleDefinition, RequestError> {
+        let wrong = |reason: String| RequestError::new(Code::BadRequest, reason + "; nothing was changed");
+        let recurrence = self.schedules.table.recurrence_of(wanted).map_err(wrong)?;
+        if recurrence.next_after(self.now_ms()).is_none() {
+            // That search has gone through thousands of years.
+            self.cx.io.spend(32 * meter::TURN);
+            return Err(wrong(format!("the cron pattern \"{}\" never matches; check its day and month", wanted.cron)));
+        }
+        let bytes = wanted.message_bytes();
+        if bytes > MESSAGE_BYTES_MAX {
+            let sentence =
+                format!("the job of a schedule has at most {MESSAGE_BYTES_MAX} bytes, not {bytes}; send less");
+            return Err(RequestError::new(Code::TooLarge, sentence));
+        }
+        self.partitions.check_priority(&key.topic, wanted.priority)?;
+        let job = job_of(key, wanted, self.now_ms(), false);
+        self.partitions.topic(&key.topic)?.log().check_publish(&job)?;
+        Ok(ScheduleDefinition { zone: recurrence.zone_name().into(), ..wanted.clone() })
+    }
+
+    fn check_room(
+        &self,
+        key: &ScheduleKey,
+        schedule: &Schedule,
+        before: Option<&Schedule>,
+    ) -> Result<(), RequestError> {
+        // The ballast is for what can't wait (P11).
+        if self.partitions.storage().disk.is_full() {
+            return Err(RequestError::new(Code::DiskFull, "the disk is full, so no schedule can be set; make room"));
+        }
+        if before.is_none() && self.schedules.table.len() >= SCHEDULES_MAX {
+            let sentence = format!("there are {SCHEDULES_MAX} schedules, the most that a broker can have; delete some");
+            return Err(RequestError::new(Code::BadRequest, sentence));
+        }
+        let bytes_before = before.map_or(0, |before| memory_of(key, &before.definition));
+        let added_bytes = memory_of(key, &schedule.definition).saturating_sub(bytes_before);
+        let growth =
+            StateGrowth { object: format_args!("schedules"), bytes: self.schedules.table.memory(), added_bytes };
+        self.cx.memory.admit(growth).map(drop)
+    }
+
+    fn pause(
+        &mut self,
+        op: &Operation,
+        key: &ScheduleKey,
+        before: Schedule,
+        pauses: bool,
+    ) -> Result<Outcome, NotBegun> {
+        if before.is_paused == pauses {
+            return Ok(self.reply(op, key, false));
+        }
+        let schedule = Schedule { is_paused: pauses, after_ms: self.now_ms(), ..before };
+        self.schedules.changed_until = self.store(key, Some(&schedule))?;
+        audit_schedule(self.cx, &op.caller, if pauses { "SCHEDULE_PAUSED" } else { "SCHEDULE_RESUMED" }, key, None);
+        self.schedules.table.entry(key).update(schedule);
+        self.schedules.table.plan(key, Some(AT_ONCE));
+        Ok(self.reply(op, key, true))
+    }
+
+    fn delete(&mut self, op: &Operation, key: &ScheduleKey) -> Result<Outcome, NotBegun> {
+        self.schedules.changed_until = self.store(key, None)?;
+        audit_schedule(self.cx, &op.caller, "SCHEDULE_DELETED", key, None);
+        let view = ScheduleView { next: Vec::new(), problem: None, is_changed: Some(true), ..self.view(op, key) };
+        self.schedules.table.remove(key);
+        Ok(self.answer_when_durable(op, view))
+    }
+
+    /// It is answered as a publish.
+    fn run_now(&mut self, op: &Operation, key: &ScheduleKey, before: Schedule) -> Result<Outcome, NotBegun> {
+        // The schedule remembers only its latest job, so later runs would overlap the earlier one too.
+        if let Some(queue) = blocking_queue(self.partitions, key, &before) {
+            let sentence = format!(
+                "schedule {} skips overlaps, and work queue {queue} has not finished its last job; wait for that, or \
+                 publish the job yourself",
+                key.name
+            );
+            return Err(RequestError::new(Code::GroupBusy, sentence).into());
+        }
+        let job = job_of(key, &before.definition, self.now_ms(), false);
+        let (id, offset) = self.publish(key, before, &job)?;
+        audit_schedule(self.cx, &op.caller, "SCHEDULE_RUN", key, None);
+        let partition = self.partitions.get(id).expect("it has taken the job");
+        if op.knows_partitions && partition.count() > 1 {
+            self.cx.outbox.push(op.id, Output::Label(PartitionLabel::Index(partition.index())));
+        }
+        let asked = self.cx.default_level();
+        let reply = PendingReply::Published { batch: None, since: op.received, asked };
+        partition.log().wait(self.cx.awaited_level(asked), offset, op.id, reply);
+        Ok(Outcome::Pending)
+    }
+
+    fn reply(&mut self, op: &Operation, key: &ScheduleKey, is_changed: bool) -> Outcome {
+        let view = ScheduleView { is_changed: Some(is_changed), ..self.view(op, key) };
+        self.answer_when_durable(op, view)
+    }
+
+    /// A request that changes nothing waits too: it may repeat one that is not durable yet.
+    fn answer_when_durable(&mut self, op: &Operation, view: ScheduleView) -> Outcome {
+        let reply = Reply::Schedules([view].into());
+        let Some(log) = self.log_with_unforced_changes() else { return Outcome::Done(reply) };
+        log.wait(Level::Durable, self.schedules.changed_until - 1, op.id, PendingReply::Held);
+        self.cx.outbox.push(op.id, Output::Held(reply));
+        Outcome::Pending
+    }
+}

@@ -1,0 +1,156 @@
+//! Schedules: the broker publishes a job whenever a cron pattern says so (P27). They are the messages of a compacted
+//! log that no client can name (`format/schedule.rs`), so recovery, repair, backups and copies treat them as any
+//! others.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `table.rs` | all schedules, and when each needs attention |
+//! | `load.rs` | reads them at the start |
+//! | `commands.rs`, `lists.rs` | what clients change, and what they see |
+//! | `runs.rs` | publishes the runs that are due |
+//!
+//! What is on disk if the power fails:
+//!
+//! 1. The format lists the feature `schedules`, and then the log is created. Before that no change was answered.
+//! 2. A change is one message. It holds at once, and is answered when it is durable.
+//! 3. A run is one record of the commit log, with the job and the schedule. That record also takes all earlier
+//!    messages of both logs, so no job is there without its schedule.
+//! 4. A topic is deleted first, and its schedules afterwards. A start in between finds that their topic is gone.
+
+mod commands;
+mod lists;
+mod load;
+mod runs;
+mod table;
+
+pub(super) use lists::{DelayedSchedule, ScheduleMetrics};
+pub(super) use load::{LoadedSchedules, load_at_start};
+
+use super::BrokerTaskResult;
+use super::catalogue::Catalogue;
+use crate::api::{Content, Level, Publish};
+use crate::commit_log::{CommitLog, NotBegun};
+use crate::context::Context;
+use crate::context::tasks::Tasks;
+use crate::error::{Code, RequestError};
+use crate::format::features::FrameFeatures;
+use crate::format::layout::SCHEDULES;
+use crate::format::schedule::{Schedule, ScheduleKey};
+use crate::log::admit::{Admission, BROKER, Sender};
+use crate::log::{LogHandle, defaults};
+use crate::maintenance::Maintenance;
+use crate::operation::{Outcome, WakeCondition};
+use crate::partition::Partitions;
+use crate::units::{Instant, Offset};
+use table::ScheduleTable;
+
+const UNREADABLE: &str = "the schedules are damaged, so none runs; unless a copy heals them, stop the broker and run \
+                          plimsoll repair";
+
+/// The state of all schedules.
+pub(super) struct Schedules {
+    table: ScheduleTable,
+    is_unreadable: bool,
+    /// The changes of clients are below this offset.
+    changed_until: Offset,
+    /// The wall time since which the broker has watched a clock that did not jump. Earlier runs were missed.
+    watching_since_ms: i64,
+    /// What that clock has shown last.
+    seen_ms: i64,
+    timer: Option<Instant>,
+    /// More runs are due, and a task waits for the next turn.
+    awaits_turn: bool,
+    next_warning: Instant,
+    published: u64,
+    skipped: u64,
+}
+
+impl Schedules {
+    pub(super) fn new(cx: &Context) -> Schedules {
+        Schedules {
+            table: ScheduleTable::new(&cx.memory),
+            is_unreadable: false,
+            changed_until: Offset(0),
+            watching_since_ms: i64::MIN,
+            seen_ms: i64::MIN,
+            timer: None,
+            awaits_turn: false,
+            next_warning: Instant::ZERO,
+            published: 0,
+            skipped: 0,
+        }
+    }
+}
+
+/// The owners that schedules concern.
+pub(super) struct Scheduling<'a> {
+    pub(super) cx: &'a mut Context,
+    pub(super) schedules: &'a mut Schedules,
+    pub(super) partitions: &'a mut Partitions,
+    pub(super) commit_log: &'a mut CommitLog,
+    pub(super) catalogue: &'a mut Catalogue,
+    pub(super) maintenance: &'a mut Maintenance,
+    pub(super) tasks: &'a mut Tasks<BrokerTaskResult>,
+}
+
+impl Scheduling<'_> {
+    fn now_ms(&self) -> i64 {
+        self.cx.io.now().wall_ms
+    }
+
+    fn check_readable(&self) -> Result<(), RequestError> {
+        if self.schedules.is_unreadable { Err(RequestError::new(Code::Corrupt, UNREADABLE)) } else { Ok(()) }
+    }
+
+    /// The log of schedules. The first call begins step 1.
+    fn log(&mut self) -> Result<LogHandle, NotBegun> {
+        let Scheduling { cx, partitions, catalogue, maintenance, .. } = self;
+        let mut step = maintenance.enable_features(cx, FrameFeatures::SCHEDULES);
+        if let Ok(Outcome::Done(_)) = step {
+            if let Some(partition) = partitions.named(SCHEDULES) {
+                return Ok(partition.log().clone());
+            }
+            step = catalogue.begin_creation(cx, partitions, SCHEDULES, defaults::of_commits(), "");
+        }
+        Err(match step {
+            Ok(Outcome::Wait(mut wait)) => NotBegun::Wait(wait.causes.remove(0)),
+            Ok(_) => unreachable!("a creation waits"),
+            Err(error) => NotBegun::Refused(error),
+        })
+    }
+
+    /// Stores a schedule without a job, or with `None` its removal. Returns the offset after that message.
+    fn store(&mut self, key: &ScheduleKey, schedule: Option<&Schedule>) -> Result<Offset, NotBegun> {
+        let log = self.log()?;
+        let admission = log.admit(Sender::Patient(BROKER), &mut None, &note(key, schedule));
+        self.cx.pump_soon(log.key());
+        match admission {
+            Admission::Admitted(offset) => {
+                log.want_durable(self.cx, Offset(offset));
+                Ok(Offset(offset + 1))
+            }
+            Admission::Refused(error) => Err(NotBegun::Refused(error)),
+            Admission::OverTotal(over) => Err(NotBegun::OverTotal(log, over)),
+            Admission::Wait | Admission::Known(_) => Err(NotBegun::Wait(WakeCondition::Room(log.key()))),
+        }
+    }
+}
+
+/// The message for the log of schedules.
+fn note(key: &ScheduleKey, schedule: Option<&Schedule>) -> Publish {
+    Publish {
+        topic: None,
+        level: Level::Durable,
+        id: None,
+        priority: 0,
+        content: Content::Batch(key.message(schedule)),
+    }
+}
+
+/// Whether its topic was deleted. One that is set aside as damaged still exists.
+fn has_lost_topic(partitions: &Partitions, key: &ScheduleKey, schedule: &Schedule) -> bool {
+    match partitions.topic(&key.topic) {
+        Ok(first) => first.topic_number() != schedule.topic_number,
+        Err(error) => !error.is(Code::Corrupt),
+    }
+}

@@ -1,0 +1,59 @@
+//! Publishes the run of a schedule. One record has the job and the note that it was published, so no crash and no
+//! takeover leaves one without the other (P27). The steps are those of `transaction.rs`.
+
+use super::transaction::carried_bytes;
+use super::{CommitLog, NotBegun, PendingRecord, make_room};
+use crate::api::Publish;
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::commit_record::FRAMES_HEAD_BYTES;
+use crate::log::LogHandle;
+use crate::log::admit::{Admission, BROKER, frame_bytes};
+use crate::operation::WakeCondition;
+use crate::partition::Partitions;
+
+impl CommitLog {
+    /// Appends `job` to its topic, and `note` to the log of schedules. They become durable together.
+    pub(crate) fn publish_run(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        (topic, job): (&LogHandle, &Publish),
+        (schedules, note): (&LogHandle, &Publish),
+    ) -> Result<(), NotBegun> {
+        if partitions.storage().disk.is_full() {
+            return Err(NotBegun::Refused(RequestError::new(Code::DiskFull, "the disk is full; make room")));
+        }
+        topic.check_publish(job).map_err(NotBegun::Refused)?;
+        self.prepare(cx);
+        let Some(own) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
+            return Err(NotBegun::Wait(WakeCondition::CommitLog));
+        };
+        let (job_bytes, note_bytes) = (frame_bytes(job), frame_bytes(note));
+        check_room(cx, topic, topic.make_room_for_run(job_bytes))?;
+        if let Some(over) = topic.over_total_by(topic.growth(job_bytes)) {
+            return Err(NotBegun::OverTotal(topic.clone(), over));
+        }
+        check_room(cx, schedules, schedules.make_room_for_run(note_bytes))?;
+        let before_job = carried_bytes(cx, topic, 0);
+        let before_note = carried_bytes(cx, schedules, before_job.unwrap_or(0));
+        let carried = before_job.unwrap_or(0) + before_note.unwrap_or(0);
+        let bytes = 2 * FRAMES_HEAD_BYTES + carried + job_bytes + note_bytes;
+        check_room(cx, &own, make_room(&own, bytes))?;
+
+        self.set_barriers(&own, [(topic, before_job.is_some()), (schedules, before_note.is_some())]);
+        topic.put_publish(BROKER, job);
+        schedules.put_publish(BROKER, note);
+        self.append(partitions, &own, &[topic, schedules], PendingRecord { bytes, ..PendingRecord::default() });
+        Ok(())
+    }
+}
+
+fn check_room(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -> Result<(), NotBegun> {
+    cx.pump_soon(log.key());
+    match admission {
+        None => Ok(()),
+        Some(Admission::Refused(error)) => Err(NotBegun::Refused(error)),
+        Some(_) => Err(NotBegun::Wait(WakeCondition::Room(log.key()))),
+    }
+}

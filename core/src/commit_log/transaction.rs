@@ -1,0 +1,279 @@
+//! Transactions: several publishes, acknowledgements and confirmations, of which a crash leaves all or none (P21).
+//!
+//! 1. Every part is checked, and room is found in every log. If anything is missing, nothing has changed.
+//! 2. In the same moment the parts get their offsets behind barriers, and one record of the commit log gets all of them.
+//!    A crash leaves no trace of them in the logs' own files.
+//! 3. The record is forced. From now on a start applies all parts. The barriers are lifted, and the reply is sent.
+
+use super::{CommitLog, PendingRecord, make_room};
+use crate::api::{GroupCommand, Level, Publish, QueueCommand, Request, Transaction, name_of};
+use crate::context::Context;
+use crate::context::notice::Notice;
+use crate::error::{Code, RequestError};
+use crate::format::commit_record::{self, FRAMES_HEAD_BYTES};
+use crate::format::frame::{self, LENGTH_MAX};
+use crate::format::producers::is_of_text;
+use crate::io::LogKey;
+use crate::log::LogHandle;
+use crate::log::admit::{Admission, frame_bytes};
+use crate::log::capacity::OverTotal;
+use crate::log::storage::Ack;
+use crate::operation::{Consumer, Operation, Outcome, ReplyAt, WakeCondition};
+use crate::ordered::{OrderedMap, OrderedSet};
+use crate::partition::{Confirmation, Partitions};
+use crate::units::Offset;
+use alloc::vec::Vec;
+
+/// A record takes no more than this of the frames that came before the parts. The logs force the rest themselves.
+const CARRIED_BYTES_MAX: u64 = 1 << 20;
+
+/// Why a transaction has not begun. Nothing of it was done.
+pub(crate) enum NotBegun {
+    Refused(RequestError),
+    Wait(WakeCondition),
+    /// There is room only if messages are removed.
+    OverTotal(LogHandle, OverTotal),
+}
+
+/// A part that was checked.
+enum CheckedPart<'a> {
+    Publish(LogHandle, &'a Publish),
+    Confirm(Confirmation),
+    Ack(Ack),
+}
+
+/// What the parts need of one log.
+struct LogDemand {
+    log: LogHandle,
+    /// The index of the first of them.
+    first: usize,
+    count: u32,
+    bytes: u64,
+    /// The record also takes the frames before them that nothing covers.
+    is_carried: bool,
+}
+
+/// A transaction whose parts were checked.
+#[derive(Default)]
+struct TransactionPlan<'a> {
+    parts: Vec<CheckedPart<'a>>,
+    needs: OrderedMap<LogKey, LogDemand>,
+    /// The most bytes of its record.
+    bytes: u64,
+}
+
+impl CommitLog {
+    /// Runs a transaction whose topics exist.
+    pub(crate) fn transact(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        transaction: &Transaction,
+    ) -> Result<Outcome, NotBegun> {
+        for (index, part) in transaction.parts.iter().enumerate() {
+            if let Request::Publish(publish) = part
+                && let Some(id) = publish.id.filter(|id| is_of_text(*id))
+                && let Some(target) = partitions.named(name_of(&publish.topic)).map(|partition| partition.id())
+            {
+                let checked = partitions.check_text_id(cx, target, id, publish);
+                if let Some(cause) = checked.map_err(|error| NotBegun::Refused(transaction.refusal(index, error)))? {
+                    return Err(NotBegun::Wait(cause));
+                }
+            }
+        }
+        // The first attempt has used up the leases, so this comes before they are checked.
+        if let Some(outcome) = answer_repeat(cx, partitions, op, transaction) {
+            return Ok(outcome);
+        }
+        let full = || {
+            let sentence = "no room on the disk; nothing of the transaction was done; try again when there is room";
+            NotBegun::Refused(RequestError::new(Code::DiskFull, sentence))
+        };
+        if partitions.storage().disk.is_full() {
+            return Err(full());
+        }
+        let mut plan = TransactionPlan::check(cx, partitions, op, transaction)?;
+        let Some(log) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
+            self.prepare(cx);
+            return Err(NotBegun::Wait(WakeCondition::CommitLog));
+        };
+        plan.make_room(cx, op, transaction)?;
+        cx.pump_soon(log.key());
+        match make_room(&log, plan.bytes) {
+            None => Ok(self.store(cx, partitions, op, plan, transaction.level)),
+            Some(Admission::Refused(_)) => Err(full()),
+            Some(_) => Err(NotBegun::Wait(WakeCondition::Room(log.key()))),
+        }
+    }
+
+    /// Step 2.
+    fn store(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        plan: TransactionPlan<'_>,
+        level: Level,
+    ) -> Outcome {
+        let log = &self.log.clone().expect("it has room");
+        self.set_barriers(log, plan.needs.values().map(|need| (&need.log, need.is_carried)));
+        let (mut results, mut acks) = (Vec::with_capacity(plan.parts.len()), Vec::new());
+        for part in plan.parts {
+            results.push(match part {
+                CheckedPart::Publish(log, publish) => {
+                    partitions.get(log.key().partition).expect("just checked").count_publish(cx.awaited_level(level));
+                    log.put_publish(op.id.connection, publish)
+                }
+                CheckedPart::Confirm(confirmation) => {
+                    let partition = partitions.get_mut(confirmation.journal.key().partition).expect("just checked");
+                    partition.confirm_in_transaction(cx, &confirmation)
+                }
+                CheckedPart::Ack(ack) => {
+                    partitions.get_mut(ack.partition).expect("just checked").promise(&ack);
+                    let committed = ack.offset.0;
+                    acks.push(ack);
+                    committed
+                }
+            });
+        }
+        // The next FETCH of a named consumer starts at the committed offset, so that must be stored first.
+        let blocks = !acks.is_empty() && matches!(op.caller.consumer(), Consumer::Named(_));
+        let reply = Some((ReplyAt::committed(op.id, Some(results)), level, op.received));
+        let sharers: Vec<&LogHandle> = plan.needs.values().map(|need| &need.log).collect();
+        self.append(
+            partitions,
+            log,
+            &sharers,
+            PendingRecord { bytes: plan.bytes, acks, reply, ..PendingRecord::default() },
+        );
+        assert!(!sharers.iter().any(|sharer| sharer.has_uncovered()), "one record has all parts (P21)");
+        log.storage().sharing.expect(&mut op.caller.usage().batch);
+        if blocks { Outcome::BLOCKING } else { Outcome::Pending }
+    }
+
+    /// Keeps the parts of the next record out of their files. `log` is the commit log. Each of `logs` comes with
+    /// whether the record also takes its earlier frames.
+    pub(super) fn set_barriers<'a>(&mut self, log: &LogHandle, logs: impl IntoIterator<Item = (&'a LogHandle, bool)>) {
+        let mut forced_first = Vec::new();
+        log.storage().sharing.note_transaction();
+        for (sharer, is_carried) in logs {
+            sharer.set_barrier();
+            if !is_carried {
+                sharer.cover_by_own_force();
+                forced_first.push((sharer.key(), sharer.next()));
+            }
+        }
+        if !forced_first.is_empty() {
+            log.set_barrier();
+            self.barred.push_back((log.next(), forced_first));
+        }
+    }
+}
+
+/// What a record needs for the frames of a log that nothing covers, if it has `carried` such bytes of other logs.
+/// `None`: the log has to force them itself.
+pub(super) fn carried_bytes(cx: &Context, log: &LogHandle, carried: u64) -> Option<u64> {
+    let bytes = log.uncovered_bytes_at_barrier()?;
+    (carried + bytes <= cx.io.scaled(CARRIED_BYTES_MAX)).then_some(bytes)
+}
+
+/// `None`: the transaction has no id, or one that is new (P16).
+fn answer_repeat(
+    cx: &mut Context,
+    partitions: &Partitions,
+    op: &Operation,
+    transaction: &Transaction,
+) -> Option<Outcome> {
+    let publish = transaction.publishes().find(|publish| publish.id.is_some())?;
+    let log = partitions.named(name_of(&publish.topic))?.log();
+    let first = Offset(log.known(publish)?.offset);
+    if first >= log.durable() {
+        log.want_durable(cx, first);
+        return Some(Outcome::wait([WakeCondition::Durable(log.key().partition)]));
+    }
+    if transaction.level.definition().needs_copies {
+        cx.notify(Notice::AwaitCopies);
+    }
+    cx.answer_at(Some(transaction.level), ReplyAt::committed(op.id, None));
+    Some(Outcome::Pending)
+}
+
+impl<'a> TransactionPlan<'a> {
+    /// Checks the leases and the groups.
+    fn check(
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        transaction: &'a Transaction,
+    ) -> Result<TransactionPlan<'a>, NotBegun> {
+        let (mut plan, mut confirmed, mut acked) = (TransactionPlan::default(), OrderedSet::new(), OrderedMap::new());
+        for (index, request) in transaction.parts.iter().enumerate() {
+            let refused = |error| NotBegun::Refused(transaction.refusal(index, error));
+            let partition = partitions.find(request.topic().unwrap_or_default()).map_err(refused)?;
+            let part = match request {
+                Request::Publish(publish) => {
+                    let log = partition.log().clone();
+                    log.check_publish(publish).map_err(refused)?;
+                    plan.need(&log, index, publish.count(), frame_bytes(publish));
+                    CheckedPart::Publish(log, publish)
+                }
+                Request::Queue { group, command: QueueCommand::Confirm { offsets, any, .. }, .. } => {
+                    let checked = partition.check_confirm(cx, op, group, (offsets, *any), &mut confirmed);
+                    let confirmation = checked.map_err(refused)?.map_err(NotBegun::Wait)?;
+                    plan.need(
+                        &confirmation.journal,
+                        index,
+                        1,
+                        (frame::OVERHEAD_BYTES + confirmation.record.len()) as u64,
+                    );
+                    CheckedPart::Confirm(confirmation)
+                }
+                Request::Group { group, command: GroupCommand::Ack { offset, .. }, .. } => {
+                    plan.bytes += commit_record::ack_bytes(group);
+                    let earlier = acked.insert((partition.id(), group), Offset(offset.saturating_add(1)));
+                    let checked = partition.check_ack(cx, op, group, Offset(*offset), earlier.unwrap_or(Offset(0)));
+                    CheckedPart::Ack(checked.map_err(refused)?.map_err(NotBegun::Wait)?)
+                }
+                _ => unreachable!("the transaction was checked"),
+            };
+            plan.parts.push(part);
+        }
+        Ok(plan)
+    }
+
+    fn need(&mut self, log: &LogHandle, index: usize, count: u32, bytes: u64) {
+        let first = || LogDemand { log: log.clone(), first: index, count: 0, bytes: 0, is_carried: false };
+        let need = self.needs.entry(log.key()).or_insert_with(first);
+        (need.count, need.bytes) = (need.count + count, need.bytes + bytes);
+    }
+
+    /// Finds room in every log, and decides what the record takes beside the parts.
+    fn make_room(&mut self, cx: &mut Context, op: &Operation, transaction: &Transaction) -> Result<(), NotBegun> {
+        let (mut carried, mut growth) = (0, 0);
+        for (key, need) in &mut self.needs {
+            cx.pump_soon(*key);
+            let log = &need.log;
+            match log.make_room_for_parts(op.id.connection, need.count, need.bytes) {
+                None => {}
+                Some(Admission::Refused(error)) => {
+                    return Err(NotBegun::Refused(transaction.refusal(need.first, error)));
+                }
+                Some(_) => return Err(NotBegun::Wait(WakeCondition::Room(*key))),
+            }
+            if key.is_of_topic() {
+                growth += log.growth(need.bytes);
+                log.over_total_by(growth).map_or(Ok(()), |over| Err(NotBegun::OverTotal(need.log.clone(), over)))?;
+            }
+            let before = carried_bytes(cx, log, carried);
+            (need.is_carried, carried) = (before.is_some(), carried + before.unwrap_or(0));
+            self.bytes += FRAMES_HEAD_BYTES + before.unwrap_or(0) + need.bytes;
+        }
+        if self.bytes + frame::PREFIX_BYTES as u64 > u64::from(LENGTH_MAX) {
+            let sentence =
+                "the transaction takes more than 16 MiB on the disk; nothing of it was done; send fewer parts";
+            return Err(NotBegun::Refused(RequestError::new(Code::TooLarge, sentence)));
+        }
+        Ok(())
+    }
+}

@@ -1,6 +1,0 @@
-//! For unit tests that need a disk. Tests with crashes belong to the simulator.
-
-mod files;
-
-use crate::engine::effect;
-pub(crate) use files::Files;

@@ -1,0 +1,152 @@
+//! What a member of a share group does with its jobs: accept, release, reject and renew (P15).
+//!
+//! | if the power fails | an accepted job | a rejected job |
+//! |---|---|---|
+//! | before the journal is forced, and so before the reply | may be delivered again | may be delivered again |
+//! | after that | is confirmed | is dying, and the start moves it to the dead letters |
+
+use super::Queue;
+use crate::api::{AcknowledgeType, Acknowledgement, Level, Reply};
+use crate::budget::meter;
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::journal::{Reason, encode_dying};
+use crate::format::layout;
+use crate::format::queue_state::Extension;
+use crate::log::commit::PendingReply;
+use crate::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt};
+use crate::partition::topic::PartitionState;
+use crate::units::Offset;
+use alloc::format;
+use alloc::vec::Vec;
+
+/// The error of the dead letter.
+const REJECTED: &str = "rejected by a share consumer";
+/// The most errors in one record.
+const NOTES_MAX: usize = 1024;
+/// A queue with neither a retry delay nor a limit waits so long after a job's fifth delivery, and after each later one.
+const DELIVERIES_WITHOUT_DELAY: u32 = 5;
+const FALLBACK_DELAY_MS: u64 = 1_000;
+
+impl Queue {
+    /// The ranges are in order, and don't overlap. `None`: they have taken effect, and [`Queue::await_force`] gives the
+    /// reply.
+    pub(in crate::partition) fn acknowledge(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        acknowledgements: &[Acknowledgement],
+    ) -> Result<Option<Outcome>, RequestError> {
+        let consumer = op.caller.consumer();
+        for Acknowledgement { offsets, .. } in acknowledgements.iter().filter(|it| it.verdict != AcknowledgeType::Renew)
+        {
+            self.share.overdue.note_answered(&consumer, offsets.end - offsets.start);
+        }
+        let [mut accepted, mut released, mut rejected, mut renewed] = [const { Vec::new() }; 4];
+        for Acknowledgement { offsets, verdict } in acknowledgements {
+            let list = match verdict {
+                AcknowledgeType::Accept => &mut accepted,
+                // It is a dead letter already.
+                AcknowledgeType::Reject if layout::is_of_dead_letters(&topic.name) => &mut accepted,
+                AcknowledgeType::Reject => &mut rejected,
+                AcknowledgeType::Release => &mut released,
+                AcknowledgeType::Renew => &mut renewed,
+            };
+            for offset in offsets.clone().map(Offset) {
+                if self.share.holder(offset) != Some(&consumer) {
+                    let message = format!(
+                        "this member does not have offset {offset}; its lock may have expired; nothing in this \
+                         partition was acknowledged"
+                    );
+                    return Err(RequestError::new(Code::NotReserved, message));
+                }
+                list.push(offset);
+            }
+            cx.io.spend((offsets.end - offsets.start) * meter::ENTRY);
+        }
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(Some(wait));
+        }
+        if !accepted.is_empty() {
+            let Some(at) = self.append_confirmation(cx, &accepted, None)? else {
+                return Ok(Some(self.journal.wait_for_room(cx)));
+            };
+            self.finish(cx, topic, &accepted, at);
+        }
+        self.reject(&rejected);
+        for offset in released {
+            let delay_ms = self.release_delay_ms(cx, topic, self.share.deliveries(offset));
+            self.give_back_for(cx, topic, offset, delay_ms);
+        }
+        let lease_ms = self.lease_ms(cx, None);
+        for offset in renewed {
+            self.share.extend(offset, cx.now(), lease_ms);
+        }
+        self.journal.flush(cx, &self.share);
+        self.changed(cx, topic);
+        Ok((accepted.is_empty() && rejected.is_empty()).then(|| Outcome::Done(Reply::Done)))
+    }
+
+    /// Other workers choose a delay if the queue has none. Kafka's clients can't, and would spin on a job that fails.
+    fn release_delay_ms(&self, cx: &Context, topic: &PartitionState, deliveries: u32) -> u64 {
+        match self.share.backoff.delay_ms(deliveries) {
+            0 if deliveries >= DELIVERIES_WITHOUT_DELAY && self.deliveries_max(topic).is_none() => {
+                FALLBACK_DELAY_MS.min(cx.config.delay_ms_max)
+            }
+            delay_ms => delay_ms,
+        }
+    }
+
+    /// Dead letters are moved a few at a time, but the reply needs all of them recorded.
+    fn reject(&mut self, offsets: &[Offset]) {
+        for offsets in offsets.chunks(NOTES_MAX) {
+            let errors = offsets.iter().map(|offset| (offset.0, REJECTED)).collect();
+            self.journal.push_errors(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode());
+            for &offset in offsets {
+                self.share.note_error(offset, REJECTED);
+                let dying = self.share.give_up(offset, Reason::Aborted);
+                self.journal.push(encode_dying(offset.0, dying), None);
+            }
+        }
+    }
+
+    /// Answers with a [`Reply::Confirmed`] when all that has taken effect is forced, and with copies replicated.
+    pub(in crate::partition) fn await_force(&mut self, cx: &mut Context, op: &Operation) -> HandlerResult {
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(wait);
+        }
+        if self.journal.is_behind() {
+            let message = format!("no room in the journal of work queue {}; the jobs may come again", self.name);
+            return Err(RequestError::new(Code::DiskFull, message));
+        }
+        if self.log().durable() < self.log().next() {
+            self.log().gather(&mut op.caller.usage().batch);
+            self.answer_when_safe(cx, op, self.log().next() - 1);
+        } else {
+            cx.answer_at(cx.awaits_copies().then_some(Level::Replicated), ReplyAt::confirmed(op.id, 0));
+        }
+        Ok(Outcome::Pending)
+    }
+
+    /// The same for the journal up to and including the record `at`, which is not durable yet.
+    pub(super) fn answer_when_safe(&self, cx: &mut Context, op: &Operation, at: Offset) {
+        let answer = if cx.awaits_copies() && !op.is_held_change {
+            PendingReply::Confirmed { count: 0, named: Some(Level::Replicated) }
+        } else {
+            cx.outbox.push(op.id, Output::Held(Reply::Confirmed { count: 0, level: None }));
+            PendingReply::held(op)
+        };
+        self.log().wait(Level::Durable, at, op.id, answer);
+        cx.pump_soon(self.key());
+    }
+
+    /// The session of a member has ended.
+    pub(in crate::partition) fn release_all(&mut self, cx: &mut Context, topic: &PartitionState, consumer: &Consumer) {
+        self.share.give_back_all(consumer, cx.now(), self.deliveries_max(topic).filter(|_| cx.is_serving()));
+        if let Consumer::Named(name) = consumer {
+            self.members.forget(name);
+        }
+        self.changed(cx, topic);
+    }
+}

@@ -1,0 +1,95 @@
+//! The latest jobs that a queue has confirmed: when, after how many deliveries, and on which worker.
+//! They are not stored.
+
+use crate::api::DoneJob;
+use crate::budget::account::Reservation;
+use crate::budget::memory::{Memory, MemoryCategory};
+use alloc::collections::VecDeque;
+
+/// The most jobs of one queue.
+const JOBS_MAX: usize = 1000;
+/// Busy queues leave half of the memory for all lists to those with fewer jobs than this.
+const JOBS_FEW: usize = 10;
+/// The memory for a job beside its worker's name, with the spare room of the list.
+const JOB_BYTES: u64 = 2 * size_of::<DoneJob>() as u64;
+
+/// The jobs that a queue has confirmed most recently.
+pub(super) struct DoneJobs {
+    /// The oldest first.
+    latest: VecDeque<DoneJob>,
+    count: u64,
+    /// The same bytes count as state, and towards the limit of all lists (P13).
+    memory: [Reservation; 2],
+}
+
+impl DoneJobs {
+    pub(super) fn new(memory: &Memory) -> DoneJobs {
+        let memory = [memory.part(MemoryCategory::State), memory.part_for_done_jobs()];
+        DoneJobs { latest: VecDeque::new(), count: 0, memory }
+    }
+
+    /// How many were confirmed since the start.
+    pub(super) fn count(&self) -> u64 {
+        self.count
+    }
+
+    pub(super) fn newest_first(&self) -> impl Iterator<Item = &DoneJob> {
+        self.latest.iter().rev()
+    }
+
+    /// Call [`DoneJobs::trim`] after the last one.
+    #[inline]
+    pub(super) fn add(&mut self, job: DoneJob) {
+        self.count += 1;
+        if self.latest.len() == JOBS_MAX {
+            self.latest.pop_front();
+        }
+        self.latest.push_back(job);
+    }
+
+    /// Forgets the oldest jobs, if the list has outgrown its memory.
+    pub(super) fn trim(&mut self, memory: &Memory) {
+        // A few workers share their names. Otherwise the names can have any length.
+        let job_bytes = JOB_BYTES + self.latest.back().map_or(0, |job| job.worker.len() as u64);
+        let job_bytes = job_bytes.max(self.memory[0].bytes() / self.latest.len().max(1) as u64);
+        let (others, limit) = memory.for_done_jobs();
+        let others = others - self.memory[0].bytes();
+        let fitting = |limit: u64| (limit.saturating_sub(others) / job_bytes) as usize;
+        let kept = fitting(limit / 2).max(fitting(limit).min(JOBS_FEW));
+        if kept < self.latest.len() {
+            self.latest.drain(..self.latest.len() - kept);
+            self.latest.shrink_to(2 * kept);
+        }
+        let bytes = self.latest.len() as u64 * job_bytes;
+        self.memory.iter_mut().for_each(|part| part.set(bytes));
+    }
+
+    /// The queue was moved, so its jobs can run again.
+    pub(super) fn clear(&mut self) {
+        self.latest = VecDeque::new();
+        self.memory.iter_mut().for_each(|part| part.set(0));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn p13_all_lists_stay_within_their_share_and_a_late_queue_gets_a_few_places() {
+        let memory = Memory::default();
+        memory.set_budget(64 << 20);
+        let mut lists = alloc::vec::Vec::new();
+        for _ in 0..100 {
+            let mut list = DoneJobs::new(&memory);
+            for offset in 0..1500 {
+                list.add(DoneJob { offset, at_ms: 0, deliveries: 1, ran_ms: None, worker: "host:1".into() });
+                list.trim(&memory);
+            }
+            assert_eq!((list.count(), list.newest_first().next().map(|job| job.offset)), (1500, Some(1499)));
+            lists.push(list);
+        }
+        assert_eq!((lists[0].latest.len(), lists[99].latest.len()), (JOBS_MAX, JOBS_FEW));
+        assert!(memory.used() <= 1 << 20, "{}", memory.used());
+    }
+}

@@ -1,0 +1,415 @@
+//! What can be done with a message that was delivered: CONFIRM, ABORT, REJECT, EXTEND and STEAL (P15).
+//!
+//! The reply to a CONFIRM or a REJECT is sent after its record is forced.
+
+use super::Queue;
+use super::lease_table::{Backoff, LastRun, TimedOut};
+use crate::api::{DoneJob, Level, Reply};
+use crate::budget::memory::MemoryCategory;
+use crate::context::Context;
+use crate::error::{Code, ErrorKind, RequestError};
+use crate::format::features::FrameFeatures;
+use crate::format::frame::Kind;
+use crate::format::journal::{self, OffsetRun, PendingDeadLetter, Reason};
+use crate::format::layout;
+use crate::format::queue_state::Extension;
+use crate::io::LogKey;
+use crate::log::LogHandle;
+use crate::log::admit::JournalAppend;
+use crate::log::commit::PendingReply;
+use crate::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, WakeCondition};
+use crate::ordered::OrderedSet;
+use crate::partition::topic::PartitionState;
+use crate::units::Offset;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// On a queue with neither `retry-ms` nor `max-deliveries`, a job that is given back without a delay still waits from
+/// this delivery on. Otherwise one that always fails would take a worker and the disk for itself.
+const SPIN_DELIVERIES: u32 = 10;
+const SPIN_BACKOFF: Backoff = Backoff { first_ms: 100, longest_ms: 60_000 };
+
+/// A CONFIRM in a transaction that was checked.
+pub(crate) struct Confirmation {
+    pub(crate) journal: LogHandle,
+    pub(crate) record: Vec<u8>,
+    offsets: Vec<Offset>,
+}
+
+impl Queue {
+    /// `any`: whoever has the messages; those that are not pending are left out.
+    pub(in crate::partition) fn confirm(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        mut offsets: Vec<Offset>,
+        any: bool,
+        level: Option<Level>,
+    ) -> HandlerResult {
+        let confirmed = |count| Reply::Confirmed { count, level: level.map(|_| Level::Durable) };
+        offsets.sort_unstable();
+        offsets.dedup();
+        if any {
+            offsets.retain(|offset| self.share.is_unconfirmed(*offset));
+            // The earlier confirmation may not be replicated yet.
+            if offsets.is_empty() && cx.awaits_replication(level) {
+                cx.answer_at(level, ReplyAt::confirmed(op.id, 0));
+                return Ok(Outcome::Pending);
+            }
+            if offsets.is_empty() {
+                return Ok(Outcome::Done(confirmed(0)));
+            }
+        } else {
+            self.check_reserved(op, &offsets, "nothing was confirmed")?;
+        }
+        let Some(at) = self.append_confirmation(cx, &offsets, None)? else { return Ok(self.journal.wait_for_room(cx)) };
+        let count = offsets.len() as u64;
+        let answer = if level.unwrap_or(cx.default_level()).definition().needs_copies {
+            PendingReply::Confirmed { count, named: level }
+        } else {
+            cx.outbox.push(op.id, Output::Held(confirmed(count)));
+            PendingReply::Held
+        };
+        self.log().gather(&mut op.caller.usage().batch);
+        self.log().wait(Level::Durable, at, op.id, answer);
+        self.finish(cx, topic, &offsets, at);
+        Ok(Outcome::Pending)
+    }
+
+    /// Appends the record that confirms these messages, and returns its offset. `None`: the journal has no room yet.
+    #[inline]
+    pub(super) fn append_confirmation(
+        &mut self,
+        cx: &mut Context,
+        offsets: &[Offset],
+        mark: Option<OffsetRun>,
+    ) -> Result<Option<Offset>, RequestError> {
+        self.journal.flush(cx, &self.share);
+        let mut runs = journal::runs(offsets.iter().map(|offset| offset.0));
+        if let Some(mark) = mark {
+            runs.push(mark);
+        }
+        let record = journal::encode_confirm(&runs);
+        match self.journal.append(cx, &record) {
+            JournalAppend::At(at) => Ok(Some(Offset(at))),
+            JournalAppend::Later => Ok(None),
+            JournalAppend::Full => Err(self.no_room()),
+        }
+    }
+
+    /// The record at the offset `at` of the journal confirms these messages.
+    pub(super) fn finish(&mut self, cx: &mut Context, topic: &PartitionState, offsets: &[Offset], at: Offset) {
+        // One stands for all, because a consumer mostly confirms what it has got together.
+        offsets.first().into_iter().for_each(|first| self.share.note_run_time(*first, cx.now()));
+        let (now, at_ms) = (cx.now(), cx.io.now().wall_ms);
+        let mut named: Option<(Option<Consumer>, Rc<str>)> = None;
+        for offset in offsets {
+            let Some(LastRun { deliveries, consumer, began }) = self.share.finish_by(*offset, Some(at)) else {
+                continue;
+            };
+            named.take_if(|(before, _)| *before != consumer);
+            let (_, worker) = named.get_or_insert_with(|| {
+                let worker = consumer.as_ref().map_or_else(Rc::default, |consumer| self.name_of(consumer));
+                (consumer, worker)
+            });
+            let ran_ms = began.map(|began| now.ms_since(began).try_into().unwrap_or(u32::MAX));
+            self.done.add(DoneJob { offset: offset.0, at_ms, deliveries, ran_ms, worker: worker.clone() });
+        }
+        self.done.trim(&cx.memory);
+        self.note_finished(cx, topic, at);
+    }
+
+    /// The record at the offset `at` of the journal has finished some messages.
+    pub(super) fn note_finished(&mut self, cx: &mut Context, topic: &PartitionState, at: Offset) {
+        self.journal.confirmed_below(self.share.floor(), at);
+        self.wake(cx, topic);
+    }
+
+    pub(super) fn no_room(&self) -> RequestError {
+        self.no_room_for("the confirmation", "nothing was confirmed")
+    }
+
+    pub(super) fn no_room_for(&self, what: &str, consequence: &str) -> RequestError {
+        let message = format!("no room to record {what} in work queue {}; {consequence}; try again", self.name);
+        RequestError::new(Code::DiskFull, message)
+    }
+
+    /// Checks a CONFIRM in a transaction. One that names a message that is done is refused: its results are there. `confirmed` has
+    /// what the earlier parts confirm, and gets these messages. The inner error is what it has to wait for.
+    pub(in crate::partition) fn check_part(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        (named, any): (&[u64], bool),
+        confirmed: &mut OrderedSet<(LogKey, Offset)>,
+    ) -> Result<Result<Confirmation, WakeCondition>, RequestError> {
+        let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
+        offsets.sort_unstable();
+        if !any {
+            self.check_reserved(op, &offsets, "it was not confirmed")?;
+        }
+        offsets.dedup();
+        let mut is_done =
+            |offset: Offset| !self.share.is_unconfirmed(offset) || !confirmed.insert((self.key(), offset));
+        if let Some(done) = offsets.iter().find(|offset| is_done(**offset)) {
+            let message = format!(
+                "message {done} is not pending in work queue {}; it is confirmed already, or was never delivered",
+                self.name
+            );
+            return Err(RequestError::new(Code::NotReserved, message));
+        }
+        if self.journal.flush_or_wait(cx, &self.share).is_some() {
+            return Ok(Err(WakeCondition::Room(self.key())));
+        }
+        if self.journal.is_behind() {
+            return Err(self.no_room());
+        }
+        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
+        Ok(Ok(Confirmation { journal: self.log().clone(), record, offsets }))
+    }
+
+    /// Carries it out, and returns the number of its messages. There must be room in the journal.
+    pub(in crate::partition) fn put_part(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        part: &Confirmation,
+    ) -> u64 {
+        debug_assert!(
+            part.offsets.iter().all(|offset| self.share.is_unconfirmed(*offset)),
+            "no message is confirmed between the check of a transaction and its record (P21)"
+        );
+        let at = self.log().put_value(Kind::QueueOperation, &part.record);
+        self.finish(cx, topic, &part.offsets, Offset(at));
+        part.offsets.len() as u64
+    }
+
+    pub(in crate::partition) fn abort(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        offset: Offset,
+        (delay_ms, error): (Option<u64>, Option<&str>),
+    ) -> HandlerResult {
+        self.check_may_end_lease(op, offset, "nothing was given back")?;
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(wait);
+        }
+        let deliveries = self.share.deliveries(offset);
+        let delay_ms = delay_ms.unwrap_or_else(|| match self.share.backoff.delay_ms(deliveries) {
+            0 if deliveries >= SPIN_DELIVERIES && self.deliveries_max(topic).is_none() => {
+                SPIN_BACKOFF.delay_ms(1 + deliveries - SPIN_DELIVERIES).min(cx.config.delay_ms_max)
+            }
+            delay_ms => delay_ms,
+        });
+        // The error of a dead letter is freed soon.
+        let is_last = self.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
+        if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(MemoryCategory::State)) {
+            let record = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
+            // If it waited, a checkpoint could take its place. That says that the message is dying, but not why.
+            if self.journal.append(cx, &record.encode()) == JournalAppend::Later {
+                return Ok(self.journal.wait_for_room(cx));
+            }
+            self.share.note_error(offset, error);
+        }
+        self.give_back_for(cx, topic, offset, delay_ms);
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
+    }
+
+    /// Gives back a job that its worker could not begin, and takes back the count of that delivery. The reply waits
+    /// until both records are written. A crash between them leaves the count too high by one, as an ABORT would.
+    pub(in crate::partition) fn release_job(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        offset: Offset,
+        delay_ms: u64,
+    ) -> HandlerResult {
+        self.check_may_end_lease(op, offset, "nothing was given back")?;
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(wait);
+        }
+        let may_be_promoted = cx.io.enabled_features().contains(FrameFeatures::PROMOTED_JOBS);
+        self.share.release(offset, cx.now().after_ms(delay_ms), may_be_promoted);
+        let due_ms = self.share.stored_due_ms(offset, cx.io.now()).expect("it is pending");
+        cx.outbox.push(op.id, Output::Held(Reply::Aborted { offset: offset.0 }));
+        self.journal.push(journal::encode_abort(offset.0, due_ms), None);
+        self.journal.push(journal::encode_abort(offset.0, journal::NOT_BEGUN), Some(op.id));
+        self.journal.flush(cx, &self.share);
+        self.changed(cx, topic);
+        Ok(Outcome::Pending)
+    }
+
+    /// Makes a job a dead letter at once. After a crash before the reply it may be delivered again.
+    pub(in crate::partition) fn reject_job(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        offset: Offset,
+        error: Option<&str>,
+    ) -> HandlerResult {
+        if layout::is_of_dead_letters(&topic.name) {
+            let message = format!("topic {} has dead letters already; CONFIRM the job to give it up", topic.name);
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        self.check_may_end_lease(op, offset, "nothing was rejected")?;
+        self.journal.flush(cx, &self.share);
+        // Otherwise the letter would have the error of an earlier delivery.
+        let error = error.unwrap_or("rejected by its worker");
+        // A request that has waited for room comes here again. Its note would fill each new segment, for ever.
+        if self.share.errors().get(&offset.0).is_none_or(|noted| **noted != *error) {
+            let note = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
+            match self.journal.append(cx, &note.encode()) {
+                JournalAppend::At(_) => self.share.note_error(offset, error),
+                JournalAppend::Later => return Ok(self.journal.wait_for_room(cx)),
+                JournalAppend::Full => return Err(self.no_room_for("the failure", "nothing was rejected")),
+            }
+        }
+        let dying = PendingDeadLetter { sequence: self.share.died() as u32, reason: Reason::Aborted };
+        match self.journal.append(cx, &journal::encode_dying(offset.0, dying)) {
+            JournalAppend::At(at) => {
+                self.share.give_up(offset, Reason::Aborted);
+                cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
+                self.log().wait(Level::Durable, Offset(at), op.id, PendingReply::Held);
+                self.changed(cx, topic);
+                Ok(Outcome::Pending)
+            }
+            JournalAppend::Later => Ok(self.journal.wait_for_room(cx)),
+            JournalAppend::Full => Err(self.no_room_for("the failure", "nothing was rejected")),
+        }
+    }
+
+    /// Ends the leases that have expired, and notes why for the jobs that have run for too long.
+    pub(super) fn expire(&mut self, cx: &mut Context, topic: &PartitionState) {
+        for TimedOut { offset, had_company } in self.share.expire(cx.now(), self.deliveries_max(topic)) {
+            // The error of a dead letter is freed soon.
+            if !self.share.is_dying(offset) && (had_company || cx.memory.is_tight(MemoryCategory::State)) {
+                continue;
+            }
+            let who = if had_company { "its batch " } else { "" };
+            let error = match self.timeout_ms().unwrap_or(0) {
+                ms if ms.is_multiple_of(1000) => format!("{who}timed out after {} s", ms / 1000),
+                ms => format!("{who}timed out after {ms} ms"),
+            };
+            let errors = Vec::from([(offset.0, error.as_str())]);
+            self.journal.push_errors(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode());
+            self.share.note_error(offset, &error);
+            self.journal.flush(cx, &self.share);
+        }
+    }
+
+    pub(super) fn give_back_for(&mut self, cx: &mut Context, topic: &PartitionState, offset: Offset, delay_ms: u64) {
+        self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
+        // Without a delay there is nothing to record: a restart makes the message available anyway.
+        if delay_ms > 0 {
+            self.record_delay(cx, offset, delay_ms);
+        }
+    }
+
+    pub(in crate::partition) fn extend(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        offset: Offset,
+        lease_ms: u64,
+    ) -> HandlerResult {
+        self.check_reserved(op, &[offset], "its lease was not extended")?;
+        // A start must know if the lease has another length now.
+        let kept = self.share.kept_lease_with(offset, lease_ms);
+        if kept.is_some()
+            && let Some(wait) = self.journal.flush_or_wait(cx, &self.share)
+        {
+            return Ok(wait);
+        }
+        self.share.extend(offset, cx.now(), lease_ms);
+        self.changed(cx, topic);
+        let reply = Reply::Extended { offset: offset.0 };
+        let Some(kept) = kept else { return Ok(Outcome::Done(reply)) };
+        cx.outbox.push(op.id, Output::Held(reply));
+        self.journal.push(journal::encode_abort(offset.0, kept.as_due_ms()), Some(op.id));
+        self.journal.flush(cx, &self.share);
+        Ok(Outcome::Pending)
+    }
+
+    /// Lets others reserve a message at once: ends its lease, or its delay.
+    pub(in crate::partition) fn steal(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        offset: Offset,
+    ) -> HandlerResult {
+        if self.share.holder(offset).is_some() {
+            self.share.give_back(offset, cx.now(), Reason::Stolen, self.deliveries_max(topic));
+        } else if self.share.is_delayed(offset, cx.now()) {
+            if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+                return Ok(wait);
+            }
+            self.share.postpone(offset, cx.now());
+            // Otherwise a restart would read the old delay from the journal.
+            self.record_delay(cx, offset, 0);
+        } else {
+            let message = format!(
+                "offset {offset} is neither reserved nor delayed in work queue {}; PENDING lists what is",
+                self.name
+            );
+            return Err(RequestError::new(Code::NotReserved, message));
+        }
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Stolen { offset: offset.0 }))
+    }
+
+    fn record_delay(&mut self, cx: &mut Context, offset: Offset, delay_ms: u64) {
+        // This record also tells that the lease has ended.
+        self.share.forget_ended_lease(offset);
+        self.journal.push(journal::encode_abort(offset.0, cx.io.now().wall_ms.saturating_add_unsigned(delay_ms)), None);
+        self.journal.flush(cx, &self.share);
+    }
+
+    /// Workers with the same name can't be told apart. So after a lease has run out, its late worker could give back
+    /// the job that another one runs by now (P15). A confirmation does no harm: one of them has done the job.
+    fn check_may_end_lease(&mut self, op: &Operation, offset: Offset, consequence: &str) -> Result<(), RequestError> {
+        self.check_reserved(op, &[offset], consequence)?;
+        if !self.share.follows_expired_lease(offset) || !op.caller.has_shared_name() {
+            return Ok(());
+        }
+        let message = format!(
+            "an earlier lease of job {offset} has run out, so another worker without a name may have it now; \
+             {consequence}, and it comes again when its lease ends; give each worker its own name in consumer"
+        );
+        Err(RequestError::new(Code::NotReserved, message))
+    }
+
+    /// Fails unless the caller has a lease for each of these messages.
+    fn check_reserved(&mut self, op: &Operation, offsets: &[Offset], consequence: &str) -> Result<(), RequestError> {
+        let consumer = op.caller.consumer();
+        if offsets.iter().all(|offset| self.share.holder(*offset) == Some(&consumer)) {
+            return Ok(());
+        }
+        self.take_up(&op.caller, offsets);
+        let mut others = offsets.iter().filter(|offset| self.share.holder(**offset) != Some(&consumer));
+        let Some(first) = others.next() else { return Ok(()) };
+        if self.share.still_running.get(op.caller.usage().worker, *first).is_some_and(|note| note.has_timed_out) {
+            let message = format!("job {first} has timed out in work queue {}; {consequence}", self.name);
+            return Err(RequestError::new(ErrorKind::TimedOut, message));
+        }
+        let more = match others.count() {
+            0 => String::new(),
+            count => format!(" (and {count} more)"),
+        };
+        let message = format!(
+            "offset {first}{more} is not reserved by {} in work queue {}; {consequence}; its lease may have run out, \
+             or ended with a confirmation, a timeout or a restart",
+            consumer.as_sender(),
+            self.name
+        );
+        Err(RequestError::new(Code::NotReserved, message))
+    }
+}

@@ -1,0 +1,96 @@
+//! The jobs that a worker still runs, although it has lost their leases (P15).
+//!
+//! A worker can't stop a thread. If it got such a job again, a job that hangs would take one of its slots with each
+//! delivery. So the queue passes these jobs over when that worker asks; other workers get them as usual.
+//!
+//! A note begins when the lease ends, and soon runs out unless the worker renews it with `BUSY`. So a job is never
+//! withheld from a worker that knows nothing of it. Notes are not stored.
+
+use crate::budget::account::{Account, Reservation};
+use crate::effect::ConnectionId;
+use crate::ordered::{OrderedMap, OrderedSet};
+use crate::units::{Instant, Offset};
+
+/// How long a worker has to notice that it has lost a lease.
+pub(super) const NOTICE_MS: u64 = 5_000;
+/// The longest time for which one `BUSY` holds.
+pub(super) const NOTE_MS_MAX: u64 = 60_000;
+/// The most notes of a queue, and the memory for each (P13).
+const NOTES_MAX: usize = 1 << 14;
+const NOTE_BYTES: u64 = 96;
+
+/// The jobs that workers still run after losing their leases.
+#[derive(Debug, Default)]
+pub(super) struct StillRunning {
+    /// By the number of the worker, and the job.
+    notes: OrderedMap<(u64, Offset), Note>,
+    /// No note ends before this time.
+    next_end: Option<Instant>,
+    memory: Reservation,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Note {
+    pub(super) until: Instant,
+    pub(super) has_timed_out: bool,
+    /// The connection that has said `BUSY`. `None`: the queue only supposes it.
+    pub(super) told_by: Option<ConnectionId>,
+    /// Such jobs hold every slot of the worker.
+    pub(super) fills_worker: bool,
+}
+
+impl StillRunning {
+    pub(super) fn join(&mut self, account: &Account) {
+        self.memory.join(account);
+    }
+
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.next_end.is_none()
+    }
+
+    #[inline]
+    pub(super) fn get(&self, worker: Option<u64>, job: Offset) -> Option<&Note> {
+        self.notes.get(&(worker?, job))
+    }
+
+    pub(super) fn set(&mut self, worker: u64, job: Offset, note: Note) {
+        if self.notes.len() < NOTES_MAX || self.notes.contains_key(&(worker, job)) {
+            self.notes.insert((worker, job), note);
+            self.next_end = Some(self.next_end.map_or(note.until, |end| end.min(note.until)));
+            self.count_memory();
+        }
+    }
+
+    pub(super) fn remove(&mut self, worker: u64, job: Offset) {
+        self.notes.remove(&(worker, job));
+        self.count_memory();
+    }
+
+    pub(super) fn next_end(&self) -> Option<Instant> {
+        self.next_end
+    }
+
+    pub(super) fn forget_ended(&mut self, now: Instant) {
+        if self.next_end.is_some_and(|end| end <= now) {
+            self.notes.retain(|_, note| now < note.until);
+            self.next_end = self.notes.values().map(|note| note.until).min();
+            self.count_memory();
+        }
+    }
+
+    /// The notes that workers have confirmed.
+    pub(super) fn told(&self) -> impl Iterator<Item = (ConnectionId, &Note)> {
+        self.notes.values().filter_map(|note| Some((note.told_by?, note)))
+    }
+
+    /// How many workers have no slot left.
+    pub(super) fn stuck_workers(&self) -> u64 {
+        let stuck = self.notes.iter().filter(|(_, note)| note.fills_worker).map(|((worker, _), _)| *worker);
+        OrderedSet::from_iter(stuck).len() as u64
+    }
+
+    fn count_memory(&mut self) {
+        self.memory.set(self.notes.len() as u64 * NOTE_BYTES);
+    }
+}

@@ -1,0 +1,65 @@
+//! Reads JOB and IDS.
+
+use super::quote::quoted;
+use super::words::{Verb, Words, parse_number, parse_position};
+use crate::error::RequestError;
+use crate::format::producers::{Id, is_of_text};
+use crate::scripts::job_ids::OFFSETS_MAX;
+use crate::scripts::job_search::JobFilter;
+use crate::scripts::job_story::{JobName, JobQuery};
+use alloc::vec::Vec;
+
+pub(super) static VERBS: [Verb; 2] = [
+    Verb { name: "JOB", usage: "JOB [@topic] id=<id>|[<partition>:]<offset> [key=<key>] [id=<id>]" },
+    Verb { name: "IDS", usage: "IDS [@topic] <offset>…" },
+];
+
+/// `None`: it is another verb.
+pub(in crate::wire) fn read(name: &[u8], rest: &[u8]) -> Option<Result<JobQuery, RequestError>> {
+    let words = Words::new(VERBS.iter().find(|verb| verb.is(name))?, rest);
+    Some(if words.verb.name == "IDS" { id_texts(words) } else { query(words) })
+}
+
+fn id_texts(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
+    let (topic, offsets) = (words.topic()?, words.offsets()?);
+    if offsets.len() > OFFSETS_MAX {
+        return Err(words.wrong(format_args!("it takes at most {OFFSETS_MAX} offsets")));
+    }
+    words.end()?;
+    Ok(JobQuery { topic, job: JobName::TextsOf(offsets.into_iter().collect()) })
+}
+
+fn query(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
+    let (topic, word) = (words.topic()?, words.expect("the job")?);
+    if word.starts_with(b"id=") {
+        let job = JobName::Ids(ids(&words, word)?);
+        words.end()?;
+        return Ok(JobQuery { topic, job });
+    }
+    let (partition, offset) = match (parse_position(word), parse_number(word)) {
+        (Some((index, offset)), _) => (Some(index), offset),
+        (_, Some(offset)) => (None, offset),
+        _ => return Err(words.wrong(format_args!("{} names no job", quoted(word)))),
+    };
+    let mut search: Option<JobFilter> = None;
+    while let Some(word) = words.next() {
+        let wanted = search.get_or_insert_default();
+        match word.strip_prefix(b"key=") {
+            Some(key) if wanted.key.is_none() => wanted.key = Some(words.decoded(word, key)?),
+            None if word.starts_with(b"id=") && wanted.ids.is_empty() => {
+                wanted.ids = ids(&words, word)?;
+                wanted.id_text = words.id_with_text(word)?.text;
+            }
+            _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
+        }
+    }
+    Ok(JobQuery { topic, job: JobName::Position { partition, offset, search } })
+}
+
+/// A person does not say whether `7:12` was published as a text or as two numbers, so the text stands for both.
+fn ids(words: &Words<'_>, word: &[u8]) -> Result<Vec<Id>, RequestError> {
+    let mut ids = Vec::from([words.id(word)?]);
+    ids.extend(words.id(&words.decoded(word, word)?).ok().filter(|id| !is_of_text(*id)));
+    ids.dedup();
+    Ok(ids)
+}
