@@ -85,7 +85,7 @@ impl LogSet {
         let highest = with_job.filter_map(|(_, topic)| topic.priority()).max();
         let is_due = queues()
             .any(|(queue, topic)| topic.priority() >= highest && queue.is_lone_job_due(cx, topic, worker, false));
-        queues().map(|(queue, _)| queue.holding(cx, &op.caller, op.received)).max()?.pause(cx, op, is_due, wait_ms)
+        queues().map(|(queue, _)| queue.worker_load(cx, &op.caller, op.received)).max()?.pause(cx, op, is_due, wait_ms)
     }
 
     /// What to wait for, as long as a log is deleting this work queue.

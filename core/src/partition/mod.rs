@@ -437,7 +437,7 @@ impl Partition {
         self.topic.wake(cx, &WakeCondition::Replicated(self.topic.id()));
         self.topic.wake(cx, &WakeCondition::Visible(self.topic.id()));
         self.wake_fetches(cx);
-        self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
+        self.queues.each_named(|queue| queue.topic_grew(cx, &self.topic));
         // Nobody acknowledges an aborted transaction.
         if self.log().has_hidden() && (self.log().retains_consumed() || self.log().spares_jobs()) {
             cx.recount_soon(self.id());

@@ -164,7 +164,7 @@ impl Queues {
         let maker = self.creating.remove(&name).unwrap_or_default();
         assert!(self.names.insert(name.clone(), key).is_none(), "a name has one queue");
         let queue = Queue::new(cx, full_name, maker, Driver::new(cx, key, log), stored);
-        self.by_key.entry(key).or_insert(queue).changed(cx, topic);
+        self.by_key.entry(key).or_insert(queue).advance(cx, topic);
         cx.recount_soon(topic.id());
     }
 

@@ -191,7 +191,7 @@ impl Partition {
             }
             QueueCommand::Busy { offset, for_ms, fills_worker } => {
                 let (queue, topic) = self.queue(group)?;
-                queue.note_busy(cx, topic, op, Offset(offset), (for_ms, fills_worker))
+                queue.mark_busy(cx, topic, op, Offset(offset), (for_ms, fills_worker))
             }
             QueueCommand::ListDone { max } => done(Reply::DoneJobs(self.queue(group)?.0.done_jobs(cx, max))),
             QueueCommand::Consumers => done(Reply::Consumers(self.queue(group)?.0.consumers(cx, op))),

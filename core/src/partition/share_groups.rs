@@ -30,7 +30,7 @@ impl Partition {
 
     pub(crate) fn holding(&self, cx: &Context, journal: LogKey, member: &Caller) -> Option<WorkerLoad> {
         // Kafka's clients fetch in the background, so a fetch does not show that the member is idle.
-        Some(self.queues.get(journal)?.holding(cx, member, Instant::ZERO))
+        Some(self.queues.get(journal)?.worker_load(cx, member, Instant::ZERO))
     }
 
     pub(crate) fn is_lone_job_due(&self, cx: &Context, queue: &str) -> bool {

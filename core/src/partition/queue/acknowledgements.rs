@@ -41,7 +41,7 @@ impl Queue {
         let consumer = op.caller.consumer();
         for Acknowledgement { offsets, .. } in acknowledgements.iter().filter(|it| it.verdict != AcknowledgeType::Renew)
         {
-            self.share.overdue.note_answered(&consumer, offsets.end - offsets.start);
+            self.leases.overdue.count_answers(&consumer, offsets.end - offsets.start);
         }
         let [mut accepted, mut released, mut rejected, mut renewed] = [const { Vec::new() }; 4];
         for Acknowledgement { offsets, verdict } in acknowledgements {
@@ -54,7 +54,7 @@ impl Queue {
                 AcknowledgeType::Renew => &mut renewed,
             };
             for offset in offsets.clone().map(Offset) {
-                if self.share.holder(offset) != Some(&consumer) {
+                if self.leases.holder(offset) != Some(&consumer) {
                     let message = format!(
                         "this member does not have offset {offset}; its lock may have expired; nothing in this \
                          partition was acknowledged"
@@ -65,7 +65,7 @@ impl Queue {
             }
             cx.io.spend((offsets.end - offsets.start) * meter::ENTRY);
         }
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
             return Ok(Some(wait));
         }
         if !accepted.is_empty() {
@@ -76,21 +76,21 @@ impl Queue {
         }
         self.reject(&rejected);
         for offset in released {
-            let delay_ms = self.release_delay_ms(cx, topic, self.share.deliveries(offset));
+            let delay_ms = self.release_delay_ms(cx, topic, self.leases.deliveries(offset));
             self.give_back_for(cx, topic, offset, delay_ms);
         }
         let lease_ms = self.lease_ms(cx, None);
         for offset in renewed {
-            self.share.extend(offset, cx.now(), lease_ms);
+            self.leases.extend(offset, cx.now(), lease_ms);
         }
-        self.journal.flush(cx, &self.share);
-        self.changed(cx, topic);
+        self.journal.flush(cx, &self.leases);
+        self.advance(cx, topic);
         Ok((accepted.is_empty() && rejected.is_empty()).then(|| Outcome::Done(Reply::Done)))
     }
 
     /// Other workers choose a delay if the queue has none. Kafka's clients can't, and would spin on a job that fails.
     fn release_delay_ms(&self, cx: &Context, topic: &PartitionState, deliveries: u32) -> u64 {
-        match self.share.backoff.delay_ms(deliveries) {
+        match self.leases.backoff.delay_ms(deliveries) {
             0 if deliveries >= DELIVERIES_WITHOUT_DELAY && self.deliveries_max(topic).is_none() => {
                 FALLBACK_DELAY_MS.min(cx.config.delay_ms_max)
             }
@@ -104,8 +104,8 @@ impl Queue {
             let errors = offsets.iter().map(|offset| (offset.0, REJECTED)).collect();
             self.journal.push_errors(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode());
             for &offset in offsets {
-                self.share.note_error(offset, REJECTED);
-                let dying = self.share.give_up(offset, Reason::Aborted);
+                self.leases.set_error(offset, REJECTED);
+                let dying = self.leases.give_up(offset, Reason::Aborted);
                 self.journal.push(encode_dying(offset.0, dying), None);
             }
         }
@@ -113,7 +113,7 @@ impl Queue {
 
     /// Answers with a [`Reply::Confirmed`] when all that has taken effect is forced, and with copies replicated.
     pub(in crate::partition) fn await_force(&mut self, cx: &mut Context, op: &Operation) -> HandlerResult {
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
             return Ok(wait);
         }
         if self.journal.is_behind() {
@@ -143,10 +143,10 @@ impl Queue {
 
     /// The session of a member has ended.
     pub(in crate::partition) fn release_all(&mut self, cx: &mut Context, topic: &PartitionState, consumer: &Consumer) {
-        self.share.give_back_all(consumer, cx.now(), self.deliveries_max(topic).filter(|_| cx.is_serving()));
+        self.leases.give_back_all(consumer, cx.now(), self.deliveries_max(topic).filter(|_| cx.is_serving()));
         if let Consumer::Named(name) = consumer {
             self.members.forget(name);
         }
-        self.changed(cx, topic);
+        self.advance(cx, topic);
     }
 }

@@ -38,7 +38,7 @@ const MOVES_MAX: u64 = 16;
 const RETRY_MS: u64 = 1_000;
 
 /// The messages of one queue that are on their way to the dead-letter topic.
-pub(super) struct DeadLetters {
+pub(super) struct DeadLetterMoves {
     moves: OrderedMap<Offset, DeadLetterStep>,
     /// When to read the damaged ones again.
     retry: Option<Instant>,
@@ -57,9 +57,9 @@ enum DeadLetterStep {
     Publishing,
 }
 
-impl DeadLetters {
-    pub(super) fn new(journal: &Journal) -> DeadLetters {
-        DeadLetters {
+impl DeadLetterMoves {
+    pub(super) fn new(journal: &Journal) -> DeadLetterMoves {
+        DeadLetterMoves {
             moves: OrderedMap::new(),
             retry: None,
             confirmed_below: Some(Offset(0)),
@@ -76,11 +76,11 @@ impl DeadLetters {
     }
 
     /// Moves every dying message as far as possible now.
-    pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState, share: &LeaseTable, journal: &Journal) {
+    pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState, leases: &LeaseTable, journal: &Journal) {
         if !cx.is_serving() {
             return;
         }
-        for (offset, dying) in share.dying() {
+        for (offset, dying) in leases.dying() {
             if self.moves.len() as u64 >= cx.io.scaled(MOVES_MAX) {
                 break;
             }
@@ -110,22 +110,22 @@ impl DeadLetters {
         &mut self,
         cx: &mut Context,
         (topic, group): (&PartitionState, &str),
-        (share, journal): (&mut LeaseTable, &mut Journal),
+        (leases, journal): (&mut LeaseTable, &mut Journal),
         task: TaskId,
     ) -> bool {
         let Some((offset, read)) = self.tasks.resume(task) else { return false };
         match read {
             Ok(Some(stored)) => {
                 self.moves.insert(offset, DeadLetterStep::Publishing);
-                let publish = letter(topic.full_name(), group, share, journal, offset, stored);
+                let publish = letter(topic.full_name(), group, leases, journal, offset, stored);
                 cx.notify(Notice::DeadLetter(Box::new(DeadLetter { queue: journal.log().key(), offset, publish })));
             }
             // Retention has removed the message.
-            Ok(None) => self.finish(cx, share, journal, offset),
+            Ok(None) => self.finish(cx, leases, journal, offset),
             Err(error) => {
                 self.moves.insert(offset, DeadLetterStep::Damaged);
                 self.retry.get_or_insert(cx.now().after_ms(RETRY_MS));
-                if error.is(Code::Corrupt) && share.note_damaged(offset) {
+                if error.is(Code::Corrupt) && leases.mark_damaged(offset) {
                     report_damage(cx, &error);
                 }
             }
@@ -134,11 +134,11 @@ impl DeadLetters {
     }
 
     /// The message is durable in the dead-letter topic, or is gone: confirms it in the work queue.
-    pub(super) fn finish(&mut self, cx: &mut Context, share: &mut LeaseTable, journal: &mut Journal, offset: Offset) {
+    pub(super) fn finish(&mut self, cx: &mut Context, leases: &mut LeaseTable, journal: &mut Journal, offset: Offset) {
         assert!(self.moves.remove(&offset).is_some(), "a dead letter is confirmed once");
-        share.finish(offset);
-        journal.push_confirm(&[(offset.0, 1)], share.floor());
-        journal.flush(cx, share);
+        leases.finish(offset);
+        journal.push_confirm(&[(offset.0, 1)], leases.floor());
+        journal.flush(cx, leases);
         self.confirmed_below = None;
     }
 
@@ -169,23 +169,23 @@ pub(super) fn producer(journal: &Journal) -> u64 {
 fn letter(
     topic: &str,
     group: &str,
-    share: &LeaseTable,
+    leases: &LeaseTable,
     journal: &Journal,
     offset: Offset,
     stored: StoredMessage,
 ) -> Publish {
-    let (_, dying) = share.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
+    let (_, dying) = leases.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
     let StoredMessage { timestamp_ms, mut attributes, mut nulls, id_text, value } = stored;
     attributes.forget_fate(&mut nulls);
     let headers: [(&str, String); 6] = [
         ("topic", names::unescape(topic).into()),
         ("group", names::unescape(group).into()),
         ("offset", offset.to_string()),
-        ("deliveries", share.deliveries(offset).to_string()),
+        ("deliveries", leases.deliveries(offset).to_string()),
         ("reason", dying.reason.as_str().to_string()),
         ("time", timestamp_ms.to_string()),
     ];
-    let error = share.errors().get(&offset.0).map(|error| ("error", error.clone()));
+    let error = leases.errors().get(&offset.0).map(|error| ("error", error.clone()));
     let headers = headers.into_iter().chain(error);
     attributes
         .headers

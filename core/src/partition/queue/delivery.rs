@@ -109,13 +109,13 @@ impl Queue {
         let (now, waits_for) = (cx.now(), [WakeCondition::Message(self.key())]);
         let worker = op.caller.usage().worker;
         // Lists show a worker before its first job, and it is not woken for a job that it still runs.
-        if worker.is_some() && (op.caller.usage().token.is_some() || !self.share.still_running.is_empty()) {
+        if worker.is_some() && (op.caller.usage().token.is_some() || !self.leases.still_running.is_empty()) {
             self.note_caller(&op.caller);
         }
         if topic.is_paused(&self.name) || self.unforced_reset.is_some() {
             return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
         }
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
             return Ok(wait);
         }
         let consumer = op.caller.consumer();
@@ -127,10 +127,11 @@ impl Queue {
         }
         let is_lone = self.is_lone_job_due(cx, topic, worker, request.share_bytes_max.is_some());
         if is_lone || self.has_lone_jobs() {
-            self.lone_jobs.retain(|offset| self.share.is_taken(*offset));
+            self.lone_jobs.retain(|offset| self.leases.is_taken(*offset));
             let is_of_redis = op.is_for_streams && request.share_bytes_max.is_none();
             if !is_of_redis
-                && let Some(pause) = self.holding(cx, &op.caller, op.received).pause(cx, op, is_lone, request.wait_ms)
+                && let Some(pause) =
+                    self.worker_load(cx, &op.caller, op.received).pause(cx, op, is_lone, request.wait_ms)
             {
                 return Ok(pause);
             }
@@ -139,24 +140,24 @@ impl Queue {
         self.look_ahead(cx, topic);
         let (bounds, limit) = (self.bounds(cx, topic, worker), self.unseen_limit(cx, topic));
         let max = max.min(self.allowance(now).jobs());
-        if max == 0 && self.share.has_ready(limit, bounds, now) && self.waits_for_limit(now) {
-            self.journal.flush(cx, &self.share);
-            self.changed(cx, topic);
+        if max == 0 && self.leases.has_ready(limit, bounds, now) && self.wait_if_limited(now) {
+            self.journal.flush(cx, &self.leases);
+            self.advance(cx, topic);
             return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
         }
         let reader = Reader { consumer: &consumer, by: op.id };
         let mut taken = self.take(topic, max, limit, bounds, reader, now);
-        if taken.is_empty() && self.share.backlog.ready() > 0 {
+        if taken.is_empty() && self.leases.backlog.ready() > 0 {
             // The backlog has left room for pending messages, and these have become dead letters instead.
             taken = self.take(topic, max, limit, bounds, reader, now);
         }
         if is_lone {
             self.lone_jobs.extend(taken.first().map(|job| job.offset));
         }
-        let has_none = limit <= self.share.next() && self.share.backlog.ready() == 0;
+        let has_none = limit <= self.leases.next() && self.leases.backlog.ready() == 0;
         if taken.is_empty() && self.gap.is_some() && !has_none {
             // No delivery follows that would write the record of the gap.
-            self.journal.flush(cx, &self.share);
+            self.journal.flush(cx, &self.leases);
         }
         let outcome = if !taken.is_empty() || (self.gap.is_some() && has_none) {
             let gap = self.gap.take();
@@ -167,21 +168,21 @@ impl Queue {
         } else if let Err(damage) = self.check_no_damage_blocks(topic) {
             Err(damage)
         } else if request.is_poll()
-            && let Some(result) = topic.await_known_end(cx, self.share.next())
+            && let Some(result) = topic.await_known_end(cx, self.leases.next())
         {
             result
-        } else if (has_none && !self.share.has_due(worker, now)) || self.share.room_for_new(bounds) > 0 {
+        } else if (has_none && !self.leases.has_due(worker, now)) || self.leases.room_for_new(bounds) > 0 {
             Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
         } else {
             Err(self.at_limit(cx, bounds))
         };
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         outcome
     }
 
     /// Why the messages that wait can't be delivered.
     fn at_limit(&self, cx: &Context, bounds: QueueLimits) -> RequestError {
-        let (name, held, pending) = (&self.name, self.share.held(), self.share.pending());
+        let (name, held, pending) = (&self.name, self.leases.held(), self.leases.pending());
         let message = if held >= bounds.held_max {
             format!(
                 "work queue {name} has {held} messages that were reserved and are not confirmed, the most that \
@@ -209,9 +210,9 @@ impl Queue {
         reader: Reader<'_>,
         now: Instant,
     ) -> Vec<TakenMessage> {
-        let max = self.share.throttle(max, bounds, now);
-        if self.share.backlog.ready() > 0 {
-            let offsets = self.share.take_from_backlog(max, bounds, now);
+        let max = self.leases.throttle(max, bounds, now);
+        if self.leases.backlog.ready() > 0 {
+            let offsets = self.leases.take_from_backlog(max, bounds, now);
             if !offsets.is_empty() {
                 self.journal.push(Extension::Take(journal::runs(offsets)).encode(), None);
             }
@@ -219,17 +220,17 @@ impl Queue {
         if topic.log.has_hidden() {
             return self.take_around_hidden(topic, max, limit, bounds, reader, now);
         }
-        self.share.take(max, limit, bounds, reader, now)
+        self.leases.take(max, limit, bounds, reader, now)
     }
 
     /// Moves the queue behind the messages that were removed before it reached them. The gap is reported with the
     /// next message. The caller has to flush the journal, or a stop would wait for that record.
     pub(super) fn skip_removed(&mut self, cx: &mut Context, topic: &PartitionState, by: OperationId) {
         self.pass_hidden(cx, topic);
-        let gap = self.share.next()..topic.log.start();
+        let gap = self.leases.next()..topic.log.start();
         if !gap.is_empty() && gap.end < topic.log.stable() {
-            let gone = self.share.gone(gap.clone(), by);
-            self.journal.push_confirm(&gone, self.share.floor());
+            let gone = self.leases.gone(gap.clone(), by);
+            self.journal.push_confirm(&gone, self.leases.floor());
             self.gap = Some(self.gap.as_ref().map_or(gap.start, |earlier| earlier.start)..gap.end);
             self.pass_hidden(cx, topic);
         }
@@ -248,11 +249,11 @@ impl Queue {
         if topic.is_paused(&self.name) {
             return Ok(Outcome::Done(Reply::no_messages()));
         }
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
             return Ok(wait);
         }
         if claiming.claim.own {
-            let absent = op.caller.holder().map(|holder| self.share.jobs_of(&Consumer::Absent(holder)));
+            let absent = op.caller.holder().map(|holder| self.leases.jobs_of(&Consumer::Absent(holder)));
             self.take_up(&op.caller, &absent.unwrap_or_default());
         } else {
             claiming.claim.max = claiming.claim.max.min(self.reservations_left(cx, op, reserved)?);
@@ -267,7 +268,7 @@ impl Queue {
             return Ok(u64::MAX);
         }
         let consumer = &op.caller.consumer();
-        let own = if let Consumer::Named(_) = consumer { self.share.reserved_by(consumer) } else { reserved };
+        let own = if let Consumer::Named(_) = consumer { self.leases.reserved_by(consumer) } else { reserved };
         u64::from(cx.config.reserved_max).checked_sub(own).filter(|left| *left > 0).ok_or_else(|| {
             let message = format!(
                 "{} has {own} messages reserved, the most that --max-reserved allows; CONFIRM or ABORT some",
@@ -285,7 +286,7 @@ impl Queue {
         op: &Operation,
         mut claiming: ClaimRequest,
     ) -> Option<Outcome> {
-        cx.io.spend(self.share.pending() * meter::ENTRY);
+        cx.io.spend(self.leases.pending() * meter::ENTRY);
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let (deliveries_max, lease) = (self.deliveries_max(topic), cx.now()..claiming.until);
         let Allowance { slots, tokens } = self.allowance(cx.now());
@@ -293,10 +294,10 @@ impl Queue {
         if !claiming.claim.own {
             claiming.claim.max = claiming.claim.max.min(tokens);
         }
-        let taken = self.share.claim(&claiming.claim, deliveries_max, claiming.shares_reply, slots, reader, lease);
+        let taken = self.leases.claim(&claiming.claim, deliveries_max, claiming.shares_reply, slots, reader, lease);
         let outcome =
             (!taken.is_empty()).then(|| self.begin_reading(cx, topic, op, taken, ReadPurpose::Claim(claiming)));
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         outcome
     }
 
@@ -310,7 +311,7 @@ impl Queue {
     ) -> Outcome {
         self.note_caller(&op.caller);
         if op.is_for_streams && taken.iter().any(|taken| taken.offset >= topic.log.start()) {
-            self.note_member(cx, op);
+            self.list_member(cx, op);
         }
         let mut reply_bytes = cx.reply_bytes_max();
         if let ReadPurpose::Reserve { request: ReserveRequest { share_bytes_max: Some(bytes), .. }, .. } = purpose {
@@ -336,7 +337,7 @@ impl Queue {
     ) {
         self.reading -= taken.len() as u64;
         let mut is_screened = false;
-        let cancellations = self.share.cancellations();
+        let cancellations = self.leases.cancellations();
         let has_cancelled = cancellations.end() > 0 && taken.iter().any(|it| cancellations.contains(it.offset.0));
         let needs_screening =
             read.has_job_header || has_cancelled || self.toml.queue.get_or_default(QueueSetting::ExpireMs) > 0;
@@ -394,10 +395,10 @@ impl Queue {
             }
             ReadPurpose::Claim(claiming) => self.claimed(cx, topic, &op, claiming, &taken, read),
         }
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         // The queue is not moved while messages are read.
         topic.wake(cx, &WakeCondition::Reads(self.key()));
-        self.changed(cx, topic);
+        self.advance(cx, topic);
     }
 
     /// Answers a RESERVE. Returns false if there is nothing to answer with.
@@ -413,18 +414,18 @@ impl Queue {
         // A restart ends the session in which a member of a share group could acknowledge, so it keeps no lease.
         let kept = Queue::kept_lease(&op.caller, request.lease_ms).filter(|_| request.share_bytes_max.is_none());
         let delivery = Delivery { kept, ..Delivery::new(cx.now(), read.offsets.len() as u32) };
-        read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, request.lease_ms));
+        read.offsets.iter().for_each(|offset| self.leases.deliver(*offset, delivery, request.lease_ms));
         self.count_towards_rate(read.offsets.len(), cx.now());
         // The log says which offsets are gone. Some of them were confirmed, or another consumer still has them. Each of
         // the others is lost for this queue, and belongs to exactly one gap.
         let mut gone: Vec<OffsetRun> = Vec::new();
         read.messages.narrow_gaps(|gap| {
-            let lost = self.share.gone(Offset(gap.start)..Offset(gap.end), op.id);
+            let lost = self.leases.gone(Offset(gap.start)..Offset(gap.end), op.id);
             gone.extend(&lost);
             joined(&lost)
         });
         if !gone.is_empty() {
-            self.journal.push_confirm(&gone, self.share.floor());
+            self.journal.push_confirm(&gone, self.leases.floor());
         }
         if read.offsets.len() < taken.len() {
             self.put_back(cx, op, taken, &read.damaged, Instant::ZERO);
@@ -451,17 +452,17 @@ impl Queue {
         let now = cx.now();
         // Somebody can have confirmed a message while they were read. Then the others are read again. If the new lease
         // has run out meanwhile, nothing is delivered, and the client can ask again.
-        let is_whole =
-            !read.offsets.is_empty() && read.offsets.iter().all(|offset| self.share.is_read_by(*offset, op.id));
+        let is_complete =
+            !read.offsets.is_empty() && read.offsets.iter().all(|offset| self.leases.is_read_by(*offset, op.id));
         let kept = Queue::kept_lease(&op.caller, now.ms_until(claiming.until));
-        if is_whole {
+        if is_complete {
             let delivery = Delivery { kept, ..Delivery::new(now, read.offsets.len() as u32) };
-            read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, 0));
+            read.offsets.iter().for_each(|offset| self.leases.deliver(*offset, delivery, 0));
             self.count_towards_rate(if claiming.claim.own { 0 } else { read.offsets.len() }, now);
         }
         // What did not fit into the reply, is damaged, or is gone from the log goes back to whoever had it.
         self.put_back(cx, op, taken, &[], now);
-        if is_whole {
+        if is_complete {
             // The next RESERVE reports what is gone from the log.
             read.messages.narrow_gaps(|_| Vec::new());
             return self.answer(cx, topic, op, (&read.offsets, kept), read.messages, claiming.meta);
@@ -490,10 +491,10 @@ impl Queue {
         let is_there =
             |consumer: &Consumer| !matches!(consumer, Consumer::Connection(id) if !self.callers.contains_key(id));
         for &TakenMessage { offset, .. } in taken {
-            if self.share.is_read_by(offset, op.id) {
+            if self.leases.is_read_by(offset, op.id) {
                 let damage = damaged.iter().find(|(offsets, _)| offsets.contains(&offset));
-                self.share.put_back(offset, damage.map_or(due, |_| cx.now().after_ms(DAMAGED_MS)), is_there);
-                if let Some((_, damage)) = damage.filter(|_| self.share.note_damaged(offset)) {
+                self.leases.put_back(offset, damage.map_or(due, |_| cx.now().after_ms(DAMAGED_MS)), is_there);
+                if let Some((_, damage)) = damage.filter(|_| self.leases.mark_damaged(offset)) {
                     report_damage(cx, damage);
                 }
             }
@@ -545,8 +546,9 @@ async fn read_taken(
             if bytes_max == 0 {
                 return read;
             }
-            let wanted = ReadRequest { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint };
-            let mut delivered = op.caller.read(&io, &log, wanted, read::ReadOptions::default()).await;
+            let request =
+                ReadRequest { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint };
+            let mut delivered = op.caller.read(&io, &log, request, read::ReadOptions::default()).await;
             hint = delivered.hint;
             let gaps = Vec::from_iter(delivered.messages.gaps());
             let is_gone = |offset: &u64| gaps.iter().any(|gap| gap.contains(offset));

@@ -17,11 +17,11 @@ impl Queue {
     /// Moves the queue past the hidden offsets that come next.
     #[inline]
     pub(super) fn pass_hidden(&mut self, cx: &mut Context, topic: &PartitionState) {
-        let end = topic.log.skip_hidden(self.share.next());
-        if end > self.share.next() {
-            let runs = self.share.skip_to(end);
+        let end = topic.log.skip_hidden(self.leases.next());
+        if end > self.leases.next() {
+            let runs = self.leases.skip_to(end);
             self.confirm_hidden(&runs);
-            self.journal.flush(cx, &self.share);
+            self.journal.flush(cx, &self.leases);
         }
     }
 
@@ -39,14 +39,14 @@ impl Queue {
     ) -> Vec<TakenMessage> {
         let (mut taken, mut runs) = (Vec::new(), Vec::new());
         loop {
-            let hidden = topic.log.first_hidden(self.share.next()..limit);
-            taken.extend(self.share.take(max - taken.len() as u64, hidden.unwrap_or(limit), bounds, reader, now));
-            let end = topic.log.skip_hidden(self.share.next());
-            if end == self.share.next() {
+            let hidden = topic.log.first_hidden(self.leases.next()..limit);
+            taken.extend(self.leases.take(max - taken.len() as u64, hidden.unwrap_or(limit), bounds, reader, now));
+            let end = topic.log.skip_hidden(self.leases.next());
+            if end == self.leases.next() {
                 self.confirm_hidden(&runs);
                 return taken;
             }
-            runs.extend(self.share.skip_to(end));
+            runs.extend(self.leases.skip_to(end));
         }
     }
 
@@ -55,14 +55,14 @@ impl Queue {
     pub(super) fn drop_hidden(&mut self, hidden: &[Range<u64>], by: OperationId) {
         let mut runs = Vec::new();
         for offsets in hidden {
-            runs.extend(self.share.gone(Offset(offsets.start)..Offset(offsets.end), by));
+            runs.extend(self.leases.gone(Offset(offsets.start)..Offset(offsets.end), by));
         }
         self.confirm_hidden(&runs);
     }
 
     fn confirm_hidden(&mut self, runs: &[OffsetRun]) {
         if !runs.is_empty() {
-            self.journal.push_confirm(runs, self.share.floor());
+            self.journal.push_confirm(runs, self.leases.floor());
         }
     }
 }

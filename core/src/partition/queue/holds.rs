@@ -18,7 +18,7 @@ pub(super) struct Hold {
 impl Queue {
     pub(in crate::partition) fn hold(&mut self, op: &Operation, mut offsets: OrderedSet<u64>) -> Reply {
         self.holds.retain(|hold| hold.offsets.strong_count() > 0);
-        let is_open = |offset| offset >= self.share.next() || self.share.can_cancel(offset);
+        let is_open = |offset| offset >= self.leases.next() || self.leases.can_cancel(offset);
         offsets.retain(|offset| is_open(Offset(*offset)) && !self.is_held_by_another(op, *offset));
         let offsets = Rc::new(offsets);
         self.holds.push(Hold { connection: op.id.connection, offsets: Rc::downgrade(&offsets) });

@@ -28,7 +28,7 @@ pub(super) struct Journal {
     pub(super) driver: Driver,
     /// Records that have taken effect and are not in the log yet.
     records: VecDeque<WaitingRecord>,
-    checkpoint: Checkpoint,
+    checkpoint: CheckpointState,
     /// The size of the last checkpoint, with its pages.
     checkpoint_bytes: u64,
     /// How many pages it has so far, with the one that is next.
@@ -53,7 +53,7 @@ struct WaitingRecord {
 
 /// The state of the newest checkpoint.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Checkpoint {
+enum CheckpointState {
     No,
     /// A checkpoint must be written before anything else: a new segment has begun, or records were left out because the
     /// disk was full.
@@ -75,7 +75,15 @@ impl Journal {
     /// `confirmed`: what the log says of the messages below it.
     pub(super) fn new(driver: Driver, confirmed: Offset) -> Journal {
         let (records, confirmations) = (VecDeque::new(), VecDeque::new());
-        Journal { driver, records, checkpoint: Checkpoint::No, checkpoint_bytes: 0, pages: 0, confirmations, confirmed }
+        Journal {
+            driver,
+            records,
+            checkpoint: CheckpointState::No,
+            checkpoint_bytes: 0,
+            pages: 0,
+            confirmations,
+            confirmed,
+        }
     }
 
     pub(super) fn log(&self) -> &LogHandle {
@@ -123,7 +131,7 @@ impl Journal {
 
     /// Whether nothing is left to write. A checkpoint that is due does not count if the disk has no space.
     pub(super) fn is_settled(&self) -> bool {
-        self.records.is_empty() && (self.checkpoint != Checkpoint::Due || !self.log().has_space())
+        self.records.is_empty() && (self.checkpoint != CheckpointState::Due || !self.log().has_space())
     }
 
     /// Gives the log its segment size, which depends on the settings and on the size of a checkpoint.
@@ -138,20 +146,20 @@ impl Journal {
 
     /// The log has a new segment, which begins with a checkpoint.
     pub(super) fn rolled(&mut self) {
-        self.checkpoint = Checkpoint::Due;
+        self.checkpoint = CheckpointState::Due;
     }
 
     /// Writes the waiting records, as far as the log has space. If the disk is full, the operations that wait for them
     /// are answered anyway: a delivery count that is too low after a restart is better than consumers that get no
     /// messages.
-    pub(super) fn flush(&mut self, cx: &mut Context, share: &LeaseTable) {
-        if self.checkpoint == Checkpoint::Due {
-            let bytes = encode_checkpoint(&share.checkpoint(cx.io.now()), share.backlog.index());
+    pub(super) fn flush(&mut self, cx: &mut Context, leases: &LeaseTable) {
+        if self.checkpoint == CheckpointState::Due {
+            let bytes = encode_checkpoint(&leases.checkpoint(cx.io.now()), leases.backlog.index());
             match self.append_now(cx, &bytes) {
                 JournalAppend::At(at) => {
                     // It stands for the confirmations that were waiting or left out. Retention has to learn of them.
-                    self.confirmed_below(share.floor(), Offset(at));
-                    self.checkpoint_written(cx, Offset(at), bytes.len() as u64, share.notes_bytes());
+                    self.confirmed_below(leases.floor(), Offset(at));
+                    self.checkpoint_written(cx, Offset(at), bytes.len() as u64, leases.pages_bytes());
                 }
                 JournalAppend::Later => return,
                 JournalAppend::Full => return self.leave_out(cx),
@@ -172,21 +180,21 @@ impl Journal {
 
     /// Writes the next page behind a checkpoint, if one is missing. One at a time, so that clients are served in between.
     #[inline]
-    pub(super) fn write_page(&mut self, cx: &mut Context, share: &LeaseTable) {
-        let Checkpoint::Paging { base, from } = self.checkpoint else { return };
+    pub(super) fn write_page(&mut self, cx: &mut Context, leases: &LeaseTable) {
+        let CheckpointState::Paging { base, from } = self.checkpoint else { return };
         if self.is_behind() || !self.log().has_space() || !cx.is_serving() || self.log().is_deleted() {
             return;
         }
         let (page, next) = match from {
-            Some(from) => encode_page(share.backlog.index(), share.errors(), from, cx.io.scaled(PAGE_ENTRIES)),
-            None => (encode_cancellations(share.cancellations()), None),
+            Some(from) => encode_page(leases.backlog.index(), leases.errors(), from, cx.io.scaled(PAGE_ENTRIES)),
+            None => (encode_cancellations(leases.cancellations()), None),
         };
-        let has_more = next.is_some() || (from.is_some() && share.cancellations().stored_bytes() > 0);
+        let has_more = next.is_some() || (from.is_some() && leases.cancellations().stored_bytes() > 0);
         let JournalAppend::At(at) = self.append_now(cx, &page) else { return };
         self.checkpoint = if has_more {
-            Checkpoint::Paging { base, from: next }
+            CheckpointState::Paging { base, from: next }
         } else {
-            Checkpoint::At { offset: Offset(at), base }
+            CheckpointState::At { offset: Offset(at), base }
         };
         self.pages += u64::from(has_more);
         self.apply_rules(cx);
@@ -195,8 +203,8 @@ impl Journal {
 
     /// Writes the waiting records. If some are left, returns the wait for an operation that would add more: they could
     /// pile up in memory.
-    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, share: &LeaseTable) -> Option<Outcome> {
-        self.flush(cx, share);
+    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, leases: &LeaseTable) -> Option<Outcome> {
+        self.flush(cx, leases);
         (self.is_behind() && self.log().has_space()).then(|| self.wait_for_room(cx))
     }
 
@@ -221,10 +229,10 @@ impl Journal {
         while let Some((_, floor)) = self.confirmations.pop_front_if(|(at, _)| *at < durable) {
             self.confirmed = floor;
         }
-        if let Checkpoint::At { offset, base } = self.checkpoint
+        if let CheckpointState::At { offset, base } = self.checkpoint
             && offset < durable
         {
-            self.checkpoint = Checkpoint::No;
+            self.checkpoint = CheckpointState::No;
             self.log().want_start(cx, base, None);
         }
         self.confirmations.len() < waiting
@@ -232,7 +240,7 @@ impl Journal {
 
     /// Whether something has to be written before the next record.
     pub(super) fn is_behind(&self) -> bool {
-        !self.records.is_empty() || self.checkpoint == Checkpoint::Due
+        !self.records.is_empty() || self.checkpoint == CheckpointState::Due
     }
 
     fn append_now(&self, cx: &mut Context, record: &[u8]) -> JournalAppend {
@@ -250,8 +258,11 @@ impl Journal {
         self.apply_rules(cx);
         self.log().want_durable(cx, offset);
         let base = self.log().active_base();
-        self.checkpoint =
-            if pages_bytes > 0 { Checkpoint::Paging { base, from: Some(0) } } else { Checkpoint::At { offset, base } };
+        self.checkpoint = if pages_bytes > 0 {
+            CheckpointState::Paging { base, from: Some(0) }
+        } else {
+            CheckpointState::At { offset, base }
+        };
         for record in mem::take(&mut self.records) {
             if record.has_errors {
                 self.records.push_back(record);
@@ -270,7 +281,7 @@ impl Journal {
     /// Drops the waiting records because the disk is full, and sends the replies that were held for them. The journal must
     /// not contain later records without these. So the next thing to write is a checkpoint, which includes all of them.
     fn leave_out(&mut self, cx: &mut Context) {
-        self.checkpoint = Checkpoint::Due;
+        self.checkpoint = CheckpointState::Due;
         self.awaited_by().for_each(|operation| cx.outbox.push(operation, Output::Release));
         self.records.clear();
     }

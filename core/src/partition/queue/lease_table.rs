@@ -256,7 +256,7 @@ impl Backoff {
 pub(super) struct LeaseTable {
     next: Offset,
     pending: BTreeMap<Offset, Pending>,
-    leases: BTreeSet<(Instant, Offset)>,
+    lease_ends: BTreeSet<(Instant, Offset)>,
     owned: BTreeMap<Consumer, BTreeSet<Offset>>,
     ready: BTreeSet<(Instant, Offset)>,
     dying: BTreeSet<Offset>,
@@ -266,7 +266,7 @@ pub(super) struct LeaseTable {
     sequence: u32,
     pub(super) backlog: Backlog,
     pub(super) backoff: Backoff,
-    /// The keys of `leases` depend on it.
+    /// The keys of `lease_ends` depend on it.
     timeout_ms: Option<u64>,
     run_times: RunTimes,
     /// No message from this offset on has become a dead letter.
@@ -296,15 +296,15 @@ impl LeaseTable {
     /// meanwhile. No lease is longer than `lease_ms_max`, and no message waits for longer than `delay_ms_max`.
     pub(super) fn recovered(state: QueueState, now: Now, lease_ms_max: u64, delay_ms_max: u64) -> LeaseTable {
         let QueueState { replayed, backlog, errors, cancellations, .. } = state;
-        let mut share =
+        let mut leases =
             LeaseTable { next: Offset(replayed.next), sequence: replayed.sequence, ..LeaseTable::default() };
-        (share.backlog, share.error_bytes) =
+        (leases.backlog, leases.error_bytes) =
             (Backlog::recovered(backlog), errors.values().map(|it| error_bytes(it)).sum());
-        share.errors = errors;
+        leases.errors = errors;
         if replayed.sequence > 0 {
-            share.failed_below = share.next;
+            leases.failed_below = leases.next;
         }
-        share.change_cancellations(|own| *own = cancellations);
+        leases.change_cancellations(|own| *own = cancellations);
         let since = Instant(now.monotonic_ns);
         for (offset, kept) in &replayed.pending {
             // If the wall clock was set back, the message still does not wait longer than its original delay.
@@ -321,12 +321,12 @@ impl LeaseTable {
                 (None, None) => LeaseState::Ready { due },
             };
             if kept.deliveries >= FAILING_DELIVERIES && kept.dying.is_none() {
-                share.failing.insert(Offset(*offset));
+                leases.failing.insert(Offset(*offset));
             }
             let (deliveries, is_promoted) = (kept.deliveries, kept.due_ms == Entry::PROMOTED_AT_MS);
-            share.insert(Offset(*offset), Pending { deliveries, is_promoted, ..Pending::new(since, state) });
+            leases.insert(Offset(*offset), Pending { deliveries, is_promoted, ..Pending::new(since, state) });
         }
-        share
+        leases
     }
 
     /// Counts the pending messages in this account.
@@ -576,7 +576,7 @@ impl LeaseTable {
         reader: Reader<'_>,
         Range { start: now, end: until }: Range<Instant>,
     ) -> Vec<TakenMessage> {
-        let is_wanted = |pending: &Pending| {
+        let is_claimable = |pending: &Pending| {
             let is_free = match &pending.state {
                 LeaseState::Leased { consumer, .. } => !claim.own || consumer == reader.consumer,
                 LeaseState::Ready { due } => !claim.own && *due <= now,
@@ -586,8 +586,8 @@ impl LeaseTable {
         };
         let named = claim.only.iter().filter_map(|offset| self.pending.get_key_value(&Offset(*offset)));
         let all = self.pending.range(Offset(claim.from)..).filter(|_| claim.only.is_empty());
-        let (mut wanted, mut count, mut max) = (Vec::new(), 0, claim.max);
-        for (offset, pending) in named.chain(all).filter(|(_, pending)| is_wanted(pending)) {
+        let (mut chosen, mut count, mut max) = (Vec::new(), 0, claim.max);
+        for (offset, pending) in named.chain(all).filter(|(_, pending)| is_claimable(pending)) {
             let is_delivered = !pending.is_exhausted(deliveries_max);
             if is_delivered && pending.state.consumer().is_none() {
                 let Some(left) = free_slots.checked_sub(1) else { continue };
@@ -601,12 +601,12 @@ impl LeaseTable {
                 break;
             }
             count += u64::from(is_delivered);
-            wanted.push(*offset);
+            chosen.push(*offset);
         }
         let mut taken = Vec::new();
-        for offset in wanted {
+        for offset in chosen {
             // A request can name an offset twice.
-            if !is_wanted(&self.pending[&offset]) {
+            if !is_claimable(&self.pending[&offset]) {
                 continue;
             }
             let before = self.remove(offset).expect("it was just seen");
@@ -669,7 +669,7 @@ impl LeaseTable {
         }
         let before = claim.before.clone();
         let delivery = Delivery { kept, ..before.state.delivery().unwrap_or(Delivery::new(now, size)) };
-        self.note_end_of_lease(offset, &before, true);
+        self.remember_ended_lease(offset, &before, true);
         self.lease_counting(offset, delivery, 0, 0);
         true
     }
@@ -682,11 +682,11 @@ impl LeaseTable {
         };
         let until = claim.as_ref().map_or(delivery.at.after_ms(lease_ms), |claim| claim.until);
         match claim {
-            Some(_) => _ = self.leases.remove(&(until, offset)),
+            Some(_) => _ = self.lease_ends.remove(&(until, offset)),
             None => pending.since = delivery.at,
         }
         pending.state = LeaseState::Leased { consumer: consumer.clone(), until, delivery };
-        self.leases.insert((pending.state.end(self.timeout_ms).expect("it has a lease"), offset));
+        self.lease_ends.insert((pending.state.end(self.timeout_ms).expect("it has a lease"), offset));
     }
 
     /// Whether a message from this offset on is being read.
@@ -750,7 +750,7 @@ impl LeaseTable {
 
     /// Notes that a pending message can't be read. Returns whether this is new, and no part of damage that is known: the
     /// message before it may be damaged too.
-    pub(super) fn note_damaged(&mut self, offset: Offset) -> bool {
+    pub(super) fn mark_damaged(&mut self, offset: Offset) -> bool {
         let is_known = offset > Offset(0) && self.damaged.contains(&(offset - 1));
         self.damaged.insert(offset) && !is_known
     }
@@ -882,7 +882,7 @@ impl LeaseTable {
         self.ended_leases.retain(|ended| ended.offset != offset);
     }
 
-    fn note_end_of_lease(&mut self, offset: Offset, pending: &Pending, may_still_run: bool) {
+    fn remember_ended_lease(&mut self, offset: Offset, pending: &Pending, may_still_run: bool) {
         if let LeaseState::Leased { consumer, delivery: Delivery { kept: Some(_), .. }, .. } = &pending.state {
             let (consumer, has_timed_out) = (consumer.clone(), pending.has_timed_out);
             self.ended_leases.push(EndedLease { offset, consumer, may_still_run, has_timed_out });
@@ -895,7 +895,7 @@ impl LeaseTable {
     pub(super) fn set_timeout(&mut self, timeout_ms: Option<u64>) {
         if core::mem::replace(&mut self.timeout_ms, timeout_ms) != timeout_ms {
             let end_of = |offset| self.pending[&offset].state.end(timeout_ms).expect("it has a lease");
-            self.leases = self.leases.iter().map(|&(_, offset)| (end_of(offset), offset)).collect();
+            self.lease_ends = self.lease_ends.iter().map(|&(_, offset)| (end_of(offset), offset)).collect();
         }
     }
 
@@ -903,7 +903,7 @@ impl LeaseTable {
     #[inline]
     pub(super) fn note_run_time(&mut self, offset: Offset, now: Instant) {
         if let Some(delivery) = self.pending.get(&offset).and_then(|pending| pending.state.delivery()) {
-            self.run_times.note_finished(now.ms_since(delivery.at));
+            self.run_times.add_run_time(now.ms_since(delivery.at));
         }
     }
 
@@ -914,7 +914,7 @@ impl LeaseTable {
         assert!(pending.state.lease().is_some(), "only a message with a lease is given back (P15)");
         // An ABORT has chosen its delay, and a message that was stolen has not failed.
         let mut has_failed = matches!(reason, Reason::Expired | Reason::Disconnected);
-        self.note_end_of_lease(offset, &pending, has_failed || reason == Reason::Stolen);
+        self.remember_ended_lease(offset, &pending, has_failed || reason == Reason::Stolen);
         // Its worker may have been kept from coming back, or have got other jobs beside a lone one.
         if has_failed && pending.state.delivery().is_some_and(|delivery| delivery.spans_restart) {
             (reason, has_failed) = (Reason::Restarted, false);
@@ -957,7 +957,7 @@ impl LeaseTable {
         self.overdue.forget_ended(now);
         self.still_running.forget_ended(now);
         let mut timed_out = Vec::new();
-        while let Some((until, offset)) = self.leases.first().copied().filter(|(until, _)| *until <= now) {
+        while let Some((until, offset)) = self.lease_ends.first().copied().filter(|(until, _)| *until <= now) {
             let pending = &self.pending[&offset];
             assert_eq!(
                 pending.state.end(self.timeout_ms),
@@ -965,7 +965,7 @@ impl LeaseTable {
                 "only the current lease of a message expires (P15)"
             );
             if let Pending { since, state: LeaseState::Leased { consumer, .. }, .. } = pending {
-                self.overdue.note_expired(consumer, until.ms_since(*since), now);
+                self.overdue.add_expired_lease(consumer, until.ms_since(*since), now);
             }
             match pending.state.delivery().filter(|_| pending.state.deadline(self.timeout_ms) == Some(until)) {
                 Some(Delivery { size, .. }) => {
@@ -986,7 +986,7 @@ impl LeaseTable {
             let limit = u64::from(batch_size).div_ceil(BATCH_FACTOR);
             (due, pending.batch_limit) = (now, NonZeroU8::new(limit.try_into().unwrap_or(u8::MAX)));
         }
-        self.note_end_of_lease(offset, &pending, true);
+        self.remember_ended_lease(offset, &pending, true);
         let pending = Pending { reason: Reason::Expired, state: LeaseState::Ready { due }, ..pending };
         self.retry_or_die(offset, pending, deliveries_max);
     }
@@ -1022,7 +1022,7 @@ impl LeaseTable {
 
     /// Ends the leases of a consumer that is gone.
     pub(super) fn give_back_all(&mut self, consumer: &Consumer, now: Instant, deliveries_max: Option<u64>) {
-        self.overdue.note_answered(consumer, u64::MAX);
+        self.overdue.count_answers(consumer, u64::MAX);
         for offset in self.owned.get(consumer).cloned().unwrap_or_default() {
             if let Some(holder) = self.holder(offset) {
                 assert!(holder == consumer, "a consumer that leaves ends only its own leases (P15)");
@@ -1034,7 +1034,7 @@ impl LeaseTable {
     /// The next time at which a lease expires or a message becomes due.
     pub(super) fn next_change(&self, now: Instant) -> Option<Instant> {
         // Messages that are due already wait for a consumer, not for a time.
-        let times = [self.leases.first(), self.delayed(now).next()].into_iter().flatten().map(|(at, _)| *at);
+        let times = [self.lease_ends.first(), self.delayed(now).next()].into_iter().flatten().map(|(at, _)| *at);
         times.chain(self.still_running.next_end()).min()
     }
 
@@ -1089,11 +1089,11 @@ impl LeaseTable {
     }
 
     /// What the backlog, the errors and the cancellations take in the journal, roughly.
-    pub(super) fn notes_bytes(&self) -> u64 {
+    pub(super) fn pages_bytes(&self) -> u64 {
         self.backlog.index().len() * ENTRY_BYTES + self.error_bytes + self.cancellations.stored_bytes()
     }
 
-    pub(super) fn note_error(&mut self, offset: Offset, error: &str) {
+    pub(super) fn set_error(&mut self, offset: Offset, error: &str) {
         let replaced = self.errors.insert(offset.0, error.into()).map_or(0, |old| error_bytes(&old));
         self.error_bytes = self.error_bytes + error_bytes(error) - replaced;
     }
@@ -1149,7 +1149,7 @@ impl LeaseTable {
         from: Offset,
         (idle_ms, of): (u64, Option<&Consumer>),
         now: Instant,
-        shown: impl Fn(&Consumer) -> (u64, String),
+        render_consumer: impl Fn(&Consumer) -> (u64, String),
     ) -> impl Iterator<Item = PendingStatus> {
         let is_meant = move |(_, pending): &(&Offset, &Pending)| {
             now.ms_since(pending.since) >= idle_ms && of.is_none_or(|of| pending.state.consumer() == Some(of))
@@ -1157,7 +1157,7 @@ impl LeaseTable {
         self.pending.range(from..).filter(is_meant).map(move |(offset, pending)| {
             let state = match &pending.state {
                 LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
-                    let ((connection, peer), end) = (shown(consumer), pending.state.end(self.timeout_ms));
+                    let ((connection, peer), end) = (render_consumer(consumer), pending.state.end(self.timeout_ms));
                     PendingState::Reserved { connection, peer, left_ms: now.ms_until(end.unwrap_or(Instant::NEVER)) }
                 }
                 LeaseState::Ready { due } => PendingState::Ready { due_ms: now.ms_until(*due) },
@@ -1178,7 +1178,7 @@ impl LeaseTable {
 
     /// How long each message has been with its consumer.
     pub(super) fn running(&self, now: Instant) -> impl Iterator<Item = RunTime> {
-        self.leases.iter().filter_map(move |(_, offset)| self.run_time(&self.pending[offset], now))
+        self.lease_ends.iter().filter_map(move |(_, offset)| self.run_time(&self.pending[offset], now))
     }
 
     fn run_time(&self, pending: &Pending, now: Instant) -> Option<RunTime> {
@@ -1187,7 +1187,11 @@ impl LeaseTable {
     }
 
     /// Who has reserved messages, and how many. The first entry is for those that nobody has.
-    pub(super) fn consumers(&self, now: Instant, shown: impl Fn(&Consumer) -> (u64, String)) -> Vec<ConsumerStatus> {
+    pub(super) fn consumers(
+        &self,
+        now: Instant,
+        render_consumer: impl Fn(&Consumer) -> (u64, String),
+    ) -> Vec<ConsumerStatus> {
         let status = |(connection, name): (u64, String), offsets: &mut dyn Iterator<Item = Offset>| {
             let mut status = ConsumerStatus { name, connection, idle_ms: u64::MAX, ..ConsumerStatus::default() };
             for offset in offsets {
@@ -1200,7 +1204,8 @@ impl LeaseTable {
         };
         let mut free = self.ready.iter().map(|(_, offset)| *offset).chain(self.dying.iter().copied());
         let free = (!self.ready.is_empty() || !self.dying.is_empty()).then(|| status((0, String::new()), &mut free));
-        let owned = self.owned.iter().map(|(owner, offsets)| status(shown(owner), &mut offsets.iter().copied()));
+        let owned =
+            self.owned.iter().map(|(owner, offsets)| status(render_consumer(owner), &mut offsets.iter().copied()));
         free.into_iter().chain(owned).collect()
     }
 
@@ -1217,13 +1222,15 @@ impl LeaseTable {
                 LeaseState::Ready { due } => self.ready.contains(&(*due, *offset)),
                 LeaseState::Dying(_) => self.dying.contains(offset),
             };
-            if !is_indexed || state.end(self.timeout_ms).is_some_and(|until| !self.leases.contains(&(until, *offset))) {
+            if !is_indexed
+                || state.end(self.timeout_ms).is_some_and(|until| !self.lease_ends.contains(&(until, *offset)))
+            {
                 return false;
             }
             leased += usize::from(state.lease().is_some());
         }
         let owned: usize = self.owned.values().map(BTreeSet::len).sum();
-        leased == self.leases.len() && owned + self.ready.len() + self.dying.len() == self.pending.len()
+        leased == self.lease_ends.len() && owned + self.ready.len() + self.dying.len() == self.pending.len()
     }
 
     fn insert(&mut self, offset: Offset, pending: Pending) {
@@ -1239,7 +1246,7 @@ impl LeaseTable {
         };
         debug_assert!(is_new, "a message that is not pending is in no index");
         if let Some(until) = pending.state.end(self.timeout_ms) {
-            self.leases.insert((until, offset));
+            self.lease_ends.insert((until, offset));
         }
         let before = self.pending.insert(offset, pending);
         assert!(before.is_none() && offset < self.next, "a message has one state");
@@ -1258,7 +1265,7 @@ impl LeaseTable {
             LeaseState::Dying(_) => self.dying.remove(&offset),
         };
         if let Some(until) = pending.state.end(self.timeout_ms) {
-            let had_lease = self.leases.remove(&(until, offset));
+            let had_lease = self.lease_ends.remove(&(until, offset));
             debug_assert!(had_lease, "every lease can expire (P15)");
         }
         Some(pending)
@@ -1286,70 +1293,70 @@ mod tests {
 
     /// Connection 1 reads this many messages.
     fn reading(count: u64) -> LeaseTable {
-        let mut share = LeaseTable::default();
-        share.take(count, Offset(9), BOUNDS, Reader { consumer: &consumer(1), by: ticket(1) }, Instant(0));
-        share
+        let mut leases = LeaseTable::default();
+        leases.take(count, Offset(9), BOUNDS, Reader { consumer: &consumer(1), by: ticket(1) }, Instant(0));
+        leases
     }
 
-    fn claim(share: &mut LeaseTable, connection: u64, only: &[u64]) -> Vec<TakenMessage> {
+    fn claim(leases: &mut LeaseTable, connection: u64, only: &[u64]) -> Vec<TakenMessage> {
         let claim = Claim { own: false, idle_ms: 0, from: 0, max: 9, only: only.to_vec() };
         let reader = Reader { consumer: &consumer(connection), by: ticket(connection) };
-        share.claim(&claim, None, false, u64::MAX, reader, Instant(5)..Instant(99))
+        leases.claim(&claim, None, false, u64::MAX, reader, Instant(5)..Instant(99))
     }
 
     /// Even with the longest possible lease, the message belongs to the consumer and counts as delivered.
     #[test]
     fn p15_a_lease_without_an_end_is_a_lease() {
-        let mut share = reading(1);
-        assert_eq!((share.holder(Offset(0)), share.checkpoint(NOW).pending[&0].deliveries), (None, 0));
-        share.deliver(Offset(0), alone_at(5), u64::MAX);
-        assert_eq!((share.holder(Offset(0)), share.checkpoint(NOW).pending[&0].deliveries), (Some(&consumer(1)), 1));
+        let mut leases = reading(1);
+        assert_eq!((leases.holder(Offset(0)), leases.checkpoint(NOW).pending[&0].deliveries), (None, 0));
+        leases.deliver(Offset(0), alone_at(5), u64::MAX);
+        assert_eq!((leases.holder(Offset(0)), leases.checkpoint(NOW).pending[&0].deliveries), (Some(&consumer(1)), 1));
     }
 
     /// A gap removes the message that is just being read for the connection, but none that the connection has already.
     #[test]
     fn p15_what_a_consumer_has_stays_its_own_when_it_is_gone_from_the_log() {
-        let mut share = reading(3);
-        [1, 2].into_iter().for_each(|offset| share.deliver(Offset(offset), alone_at(0), 99));
-        assert_eq!(share.gone(Offset(0)..Offset(5), ticket(1)), [(0, 1), (3, 2)]);
-        let is_held: Vec<bool> = (0..4).map(|offset| share.holder(Offset(offset)).is_some()).collect();
+        let mut leases = reading(3);
+        [1, 2].into_iter().for_each(|offset| leases.deliver(Offset(offset), alone_at(0), 99));
+        assert_eq!(leases.gone(Offset(0)..Offset(5), ticket(1)), [(0, 1), (3, 2)]);
+        let is_held: Vec<bool> = (0..4).map(|offset| leases.holder(Offset(offset)).is_some()).collect();
         assert_eq!(is_held, [false, true, true, false]);
     }
 
     #[test]
     fn p15_a_message_is_read_for_one_operation_at_a_time() {
-        let mut share = reading(2);
-        share.deliver(Offset(1), alone_at(0), 99);
-        assert_eq!(claim(&mut share, 2, &[0, 1, 1]), [TakenMessage { offset: Offset(1), deliveries: 2 }]);
-        assert_eq!(claim(&mut share, 3, &[]), []);
-        assert!(share.is_read_by(Offset(0), ticket(1)) && share.is_read_by(Offset(1), ticket(2)));
+        let mut leases = reading(2);
+        leases.deliver(Offset(1), alone_at(0), 99);
+        assert_eq!(claim(&mut leases, 2, &[0, 1, 1]), [TakenMessage { offset: Offset(1), deliveries: 2 }]);
+        assert_eq!(claim(&mut leases, 3, &[]), []);
+        assert!(leases.is_read_by(Offset(0), ticket(1)) && leases.is_read_by(Offset(1), ticket(2)));
     }
 
     #[test]
     fn p15_a_claim_that_delivers_nothing_changes_nothing() {
-        let mut share = reading(1);
-        share.deliver(Offset(0), alone_at(0), 99);
-        let before = share.pending.clone();
-        claim(&mut share, 2, &[]);
-        assert!(share.is_unconfirmed(Offset(0)), "the first consumer may still finish it");
-        share.put_back(Offset(0), Instant(7), |_| true);
-        assert_eq!((&share.pending, share.leases.len(), share.reserved_by(&consumer(2))), (&before, 1, 0));
+        let mut leases = reading(1);
+        leases.deliver(Offset(0), alone_at(0), 99);
+        let before = leases.pending.clone();
+        claim(&mut leases, 2, &[]);
+        assert!(leases.is_unconfirmed(Offset(0)), "the first consumer may still finish it");
+        leases.put_back(Offset(0), Instant(7), |_| true);
+        assert_eq!((&leases.pending, leases.lease_ends.len(), leases.reserved_by(&consumer(2))), (&before, 1, 0));
 
-        claim(&mut share, 2, &[]);
-        share.put_back(Offset(0), Instant(7), |_| false);
-        assert_eq!((share.holder(Offset(0)), share.is_delayed(Offset(0), Instant(6))), (None, true));
+        claim(&mut leases, 2, &[]);
+        leases.put_back(Offset(0), Instant(7), |_| false);
+        assert_eq!((leases.holder(Offset(0)), leases.is_delayed(Offset(0), Instant(6))), (None, true));
     }
 
     #[test]
     fn p13_messages_that_wait_for_a_retry_count_only_towards_all_that_are_pending() {
-        let (mut share, bounds) = (LeaseTable::default(), QueueLimits { held_max: 2, pending_max: 5, ..BOUNDS });
+        let (mut leases, bounds) = (LeaseTable::default(), QueueLimits { held_max: 2, pending_max: 5, ..BOUNDS });
         let reader = Reader { consumer: &consumer(1), by: ticket(1) };
         for expected in [2, 2, 1, 0] {
-            let taken = share.take(9, Offset(9), bounds, reader, Instant(0));
+            let taken = leases.take(9, Offset(9), bounds, reader, Instant(0));
             assert_eq!(taken.len(), expected);
-            taken.iter().for_each(|taken| share.postpone(taken.offset, Instant(50)));
+            taken.iter().for_each(|taken| leases.postpone(taken.offset, Instant(50)));
         }
-        assert!(!share.has_ready(Offset(9), bounds, Instant(0)));
-        assert_eq!(share.take(9, Offset(9), bounds, reader, Instant(50)).len(), 2);
+        assert!(!leases.has_ready(Offset(9), bounds, Instant(0)));
+        assert_eq!(leases.take(9, Offset(9), bounds, reader, Instant(50)).len(), 2);
     }
 }

@@ -53,7 +53,7 @@ impl Queue {
         offsets.sort_unstable();
         offsets.dedup();
         if any {
-            offsets.retain(|offset| self.share.is_unconfirmed(*offset));
+            offsets.retain(|offset| self.leases.is_unconfirmed(*offset));
             // The earlier confirmation may not be replicated yet.
             if offsets.is_empty() && cx.awaits_replication(level) {
                 cx.answer_at(level, ReplyAt::confirmed(op.id, 0));
@@ -87,7 +87,7 @@ impl Queue {
         offsets: &[Offset],
         mark: Option<OffsetRun>,
     ) -> Result<Option<Offset>, RequestError> {
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         let mut runs = journal::runs(offsets.iter().map(|offset| offset.0));
         if let Some(mark) = mark {
             runs.push(mark);
@@ -103,11 +103,11 @@ impl Queue {
     /// The record at the offset `at` of the journal confirms these messages.
     pub(super) fn finish(&mut self, cx: &mut Context, topic: &PartitionState, offsets: &[Offset], at: Offset) {
         // One stands for all, because a consumer mostly confirms what it has got together.
-        offsets.first().into_iter().for_each(|first| self.share.note_run_time(*first, cx.now()));
+        offsets.first().into_iter().for_each(|first| self.leases.note_run_time(*first, cx.now()));
         let (now, at_ms) = (cx.now(), cx.io.now().wall_ms);
         let mut named: Option<(Option<Consumer>, Rc<str>)> = None;
         for offset in offsets {
-            let Some(LastRun { deliveries, consumer, began }) = self.share.finish_by(*offset, Some(at)) else {
+            let Some(LastRun { deliveries, consumer, began }) = self.leases.finish_by(*offset, Some(at)) else {
                 continue;
             };
             named.take_if(|(before, _)| *before != consumer);
@@ -124,7 +124,7 @@ impl Queue {
 
     /// The record at the offset `at` of the journal has finished some messages.
     pub(super) fn note_finished(&mut self, cx: &mut Context, topic: &PartitionState, at: Offset) {
-        self.journal.confirmed_below(self.share.floor(), at);
+        self.journal.confirmed_below(self.leases.floor(), at);
         self.wake(cx, topic);
     }
 
@@ -153,7 +153,7 @@ impl Queue {
         }
         offsets.dedup();
         let mut is_done =
-            |offset: Offset| !self.share.is_unconfirmed(offset) || !confirmed.insert((self.key(), offset));
+            |offset: Offset| !self.leases.is_unconfirmed(offset) || !confirmed.insert((self.key(), offset));
         if let Some(done) = offsets.iter().find(|offset| is_done(**offset)) {
             let message = format!(
                 "message {done} is not pending in work queue {}; it is confirmed already, or was never delivered",
@@ -161,7 +161,7 @@ impl Queue {
             );
             return Err(RequestError::new(Code::NotReserved, message));
         }
-        if self.journal.flush_or_wait(cx, &self.share).is_some() {
+        if self.journal.flush_or_wait(cx, &self.leases).is_some() {
             return Ok(Err(WakeCondition::Room(self.key())));
         }
         if self.journal.is_behind() {
@@ -179,7 +179,7 @@ impl Queue {
         part: &Confirmation,
     ) -> u64 {
         debug_assert!(
-            part.offsets.iter().all(|offset| self.share.is_unconfirmed(*offset)),
+            part.offsets.iter().all(|offset| self.leases.is_unconfirmed(*offset)),
             "no message is confirmed between the check of a transaction and its record (P21)"
         );
         let at = self.log().put_value(Kind::QueueOperation, &part.record);
@@ -196,11 +196,11 @@ impl Queue {
         (delay_ms, error): (Option<u64>, Option<&str>),
     ) -> HandlerResult {
         self.check_may_end_lease(op, offset, "nothing was given back")?;
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
             return Ok(wait);
         }
-        let deliveries = self.share.deliveries(offset);
-        let delay_ms = delay_ms.unwrap_or_else(|| match self.share.backoff.delay_ms(deliveries) {
+        let deliveries = self.leases.deliveries(offset);
+        let delay_ms = delay_ms.unwrap_or_else(|| match self.leases.backoff.delay_ms(deliveries) {
             0 if deliveries >= SPIN_DELIVERIES && self.deliveries_max(topic).is_none() => {
                 SPIN_BACKOFF.delay_ms(1 + deliveries - SPIN_DELIVERIES).min(cx.config.delay_ms_max)
             }
@@ -214,10 +214,10 @@ impl Queue {
             if self.journal.append(cx, &record.encode()) == JournalAppend::Later {
                 return Ok(self.journal.wait_for_room(cx));
             }
-            self.share.note_error(offset, error);
+            self.leases.set_error(offset, error);
         }
         self.give_back_for(cx, topic, offset, delay_ms);
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
     }
 
@@ -232,17 +232,17 @@ impl Queue {
         delay_ms: u64,
     ) -> HandlerResult {
         self.check_may_end_lease(op, offset, "nothing was given back")?;
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
             return Ok(wait);
         }
         let may_be_promoted = cx.io.enabled_features().contains(FrameFeatures::PROMOTED_JOBS);
-        self.share.release(offset, cx.now().after_ms(delay_ms), may_be_promoted);
-        let due_ms = self.share.stored_due_ms(offset, cx.io.now()).expect("it is pending");
+        self.leases.release(offset, cx.now().after_ms(delay_ms), may_be_promoted);
+        let due_ms = self.leases.stored_due_ms(offset, cx.io.now()).expect("it is pending");
         cx.outbox.push(op.id, Output::Held(Reply::Aborted { offset: offset.0 }));
         self.journal.push(journal::encode_abort(offset.0, due_ms), None);
         self.journal.push(journal::encode_abort(offset.0, journal::NOT_BEGUN), Some(op.id));
-        self.journal.flush(cx, &self.share);
-        self.changed(cx, topic);
+        self.journal.flush(cx, &self.leases);
+        self.advance(cx, topic);
         Ok(Outcome::Pending)
     }
 
@@ -260,25 +260,25 @@ impl Queue {
             return Err(RequestError::new(Code::BadRequest, message));
         }
         self.check_may_end_lease(op, offset, "nothing was rejected")?;
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         // Otherwise the letter would have the error of an earlier delivery.
         let error = error.unwrap_or("rejected by its worker");
         // A request that has waited for room comes here again. Its note would fill each new segment, for ever.
-        if self.share.errors().get(&offset.0).is_none_or(|noted| **noted != *error) {
+        if self.leases.errors().get(&offset.0).is_none_or(|noted| **noted != *error) {
             let note = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
             match self.journal.append(cx, &note.encode()) {
-                JournalAppend::At(_) => self.share.note_error(offset, error),
+                JournalAppend::At(_) => self.leases.set_error(offset, error),
                 JournalAppend::Later => return Ok(self.journal.wait_for_room(cx)),
                 JournalAppend::Full => return Err(self.no_room_for("the failure", "nothing was rejected")),
             }
         }
-        let dying = PendingDeadLetter { sequence: self.share.died() as u32, reason: Reason::Aborted };
+        let dying = PendingDeadLetter { sequence: self.leases.died() as u32, reason: Reason::Aborted };
         match self.journal.append(cx, &journal::encode_dying(offset.0, dying)) {
             JournalAppend::At(at) => {
-                self.share.give_up(offset, Reason::Aborted);
+                self.leases.give_up(offset, Reason::Aborted);
                 cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
                 self.log().wait(Level::Durable, Offset(at), op.id, PendingReply::Held);
-                self.changed(cx, topic);
+                self.advance(cx, topic);
                 Ok(Outcome::Pending)
             }
             JournalAppend::Later => Ok(self.journal.wait_for_room(cx)),
@@ -288,9 +288,9 @@ impl Queue {
 
     /// Ends the leases that have expired, and notes why for the jobs that have run for too long.
     pub(super) fn expire(&mut self, cx: &mut Context, topic: &PartitionState) {
-        for TimedOut { offset, had_company } in self.share.expire(cx.now(), self.deliveries_max(topic)) {
+        for TimedOut { offset, had_company } in self.leases.expire(cx.now(), self.deliveries_max(topic)) {
             // The error of a dead letter is freed soon.
-            if !self.share.is_dying(offset) && (had_company || cx.memory.is_tight(MemoryCategory::State)) {
+            if !self.leases.is_dying(offset) && (had_company || cx.memory.is_tight(MemoryCategory::State)) {
                 continue;
             }
             let who = if had_company { "its batch " } else { "" };
@@ -300,13 +300,13 @@ impl Queue {
             };
             let errors = Vec::from([(offset.0, error.as_str())]);
             self.journal.push_errors(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode());
-            self.share.note_error(offset, &error);
-            self.journal.flush(cx, &self.share);
+            self.leases.set_error(offset, &error);
+            self.journal.flush(cx, &self.leases);
         }
     }
 
     pub(super) fn give_back_for(&mut self, cx: &mut Context, topic: &PartitionState, offset: Offset, delay_ms: u64) {
-        self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
+        self.leases.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
         // Without a delay there is nothing to record: a restart makes the message available anyway.
         if delay_ms > 0 {
             self.record_delay(cx, offset, delay_ms);
@@ -323,19 +323,19 @@ impl Queue {
     ) -> HandlerResult {
         self.check_reserved(op, &[offset], "its lease was not extended")?;
         // A start must know if the lease has another length now.
-        let kept = self.share.kept_lease_with(offset, lease_ms);
+        let kept = self.leases.kept_lease_with(offset, lease_ms);
         if kept.is_some()
-            && let Some(wait) = self.journal.flush_or_wait(cx, &self.share)
+            && let Some(wait) = self.journal.flush_or_wait(cx, &self.leases)
         {
             return Ok(wait);
         }
-        self.share.extend(offset, cx.now(), lease_ms);
-        self.changed(cx, topic);
+        self.leases.extend(offset, cx.now(), lease_ms);
+        self.advance(cx, topic);
         let reply = Reply::Extended { offset: offset.0 };
         let Some(kept) = kept else { return Ok(Outcome::Done(reply)) };
         cx.outbox.push(op.id, Output::Held(reply));
         self.journal.push(journal::encode_abort(offset.0, kept.as_due_ms()), Some(op.id));
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         Ok(Outcome::Pending)
     }
 
@@ -346,13 +346,13 @@ impl Queue {
         topic: &PartitionState,
         offset: Offset,
     ) -> HandlerResult {
-        if self.share.holder(offset).is_some() {
-            self.share.give_back(offset, cx.now(), Reason::Stolen, self.deliveries_max(topic));
-        } else if self.share.is_delayed(offset, cx.now()) {
-            if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+        if self.leases.holder(offset).is_some() {
+            self.leases.give_back(offset, cx.now(), Reason::Stolen, self.deliveries_max(topic));
+        } else if self.leases.is_delayed(offset, cx.now()) {
+            if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
                 return Ok(wait);
             }
-            self.share.postpone(offset, cx.now());
+            self.leases.postpone(offset, cx.now());
             // Otherwise a restart would read the old delay from the journal.
             self.record_delay(cx, offset, 0);
         } else {
@@ -362,22 +362,22 @@ impl Queue {
             );
             return Err(RequestError::new(Code::NotReserved, message));
         }
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         Ok(Outcome::Done(Reply::Stolen { offset: offset.0 }))
     }
 
     fn record_delay(&mut self, cx: &mut Context, offset: Offset, delay_ms: u64) {
         // This record also tells that the lease has ended.
-        self.share.forget_ended_lease(offset);
+        self.leases.forget_ended_lease(offset);
         self.journal.push(journal::encode_abort(offset.0, cx.io.now().wall_ms.saturating_add_unsigned(delay_ms)), None);
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
     }
 
     /// Workers with the same name can't be told apart. So after a lease has run out, its late worker could give back
     /// the job that another one runs by now (P15). A confirmation does no harm: one of them has done the job.
     fn check_may_end_lease(&mut self, op: &Operation, offset: Offset, consequence: &str) -> Result<(), RequestError> {
         self.check_reserved(op, &[offset], consequence)?;
-        if !self.share.follows_expired_lease(offset) || !op.caller.has_shared_name() {
+        if !self.leases.follows_expired_lease(offset) || !op.caller.has_shared_name() {
             return Ok(());
         }
         let message = format!(
@@ -390,13 +390,13 @@ impl Queue {
     /// Fails unless the caller has a lease for each of these messages.
     fn check_reserved(&mut self, op: &Operation, offsets: &[Offset], consequence: &str) -> Result<(), RequestError> {
         let consumer = op.caller.consumer();
-        if offsets.iter().all(|offset| self.share.holder(*offset) == Some(&consumer)) {
+        if offsets.iter().all(|offset| self.leases.holder(*offset) == Some(&consumer)) {
             return Ok(());
         }
         self.take_up(&op.caller, offsets);
-        let mut others = offsets.iter().filter(|offset| self.share.holder(**offset) != Some(&consumer));
+        let mut others = offsets.iter().filter(|offset| self.leases.holder(**offset) != Some(&consumer));
         let Some(first) = others.next() else { return Ok(()) };
-        if self.share.still_running.get(op.caller.usage().worker, *first).is_some_and(|note| note.has_timed_out) {
+        if self.leases.still_running.get(op.caller.usage().worker, *first).is_some_and(|mark| mark.has_timed_out) {
             let message = format!("job {first} has timed out in work queue {}; {consequence}", self.name);
             return Err(RequestError::new(ErrorKind::TimedOut, message));
         }

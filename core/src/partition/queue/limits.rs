@@ -18,22 +18,22 @@ use core::cell::RefCell;
 
 /// The settings. At least one is on.
 #[derive(Clone, Copy)]
-pub(super) struct Limits {
+pub(super) struct ConfiguredLimits {
     concurrency: Option<u64>,
     rate: Option<Rate>,
 }
 
-impl Limits {
-    pub(super) fn of(settings: &QueueSettings) -> Option<Limits> {
+impl ConfiguredLimits {
+    pub(super) fn of(settings: &QueueSettings) -> Option<ConfiguredLimits> {
         let on = |setting| settings.get(setting).filter(|value| *value > 0);
         let period_ms = settings.get_or_default(QueueSetting::RatePeriodMs);
         let rate = on(QueueSetting::Rate).map(|count| Rate::new(count, period_ms));
         let concurrency = on(QueueSetting::Concurrency);
-        (concurrency.is_some() || rate.is_some()).then_some(Limits { concurrency, rate })
+        (concurrency.is_some() || rate.is_some()).then_some(ConfiguredLimits { concurrency, rate })
     }
 }
 
-pub(super) struct Membership {
+pub(super) struct LimiterMembership {
     key: LimiterKey,
     limiter: Rc<RefCell<Limiter>>,
     reported: Load,
@@ -79,7 +79,7 @@ impl Queue {
 
     /// Call this if it has a job to deliver. If it may not, it will be woken.
     #[inline]
-    pub(super) fn waits_for_limit(&self, now: Instant) -> bool {
+    pub(super) fn wait_if_limited(&self, now: Instant) -> bool {
         let Some(member) = self.membership.as_ref().filter(|_| self.allowance(now).jobs() == 0) else { return false };
         member.limiter.borrow_mut().waiting.insert((member.last_turn, self.key()));
         true
@@ -140,22 +140,22 @@ impl Queue {
         }
     }
 
-    fn join_limiter(&mut self, cx: &mut Context, topic: &PartitionState) -> Membership {
+    fn join_limiter(&mut self, cx: &mut Context, topic: &PartitionState) -> LimiterMembership {
         let topic_id = topic.part.as_ref().map_or(topic.toml.topic_id(), |part| part.topic.id);
         let key = (topic_id, self.full_name.clone());
         let limiter = cx.limiters.join(key.clone(), self.key());
         if core::mem::take(&mut self.may_have_spent_tokens) {
             limiter.borrow_mut().empty_bucket(cx.now());
         }
-        Membership { key, limiter, reported: Load::default(), last_turn: 0 }
+        LimiterMembership { key, limiter, reported: Load::default(), last_turn: 0 }
     }
 
     fn load(&self) -> Load {
-        Load { running: self.share.at_consumers(), reading: self.reading }
+        Load { running: self.leases.at_consumers(), reading: self.reading }
     }
 }
 
-impl Membership {
+impl LimiterMembership {
     /// The load of all partitions, if this one has `own` in place of what it has reported.
     fn sum_with(&self, own: Load, limiter: &Limiter) -> Load {
         Load {

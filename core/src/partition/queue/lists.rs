@@ -17,8 +17,8 @@ const ABSENT: &str = "(away)";
 
 impl Queue {
     pub(in crate::partition) fn status(&self, cx: &Context, topic: &PartitionState) -> QueueStatus {
-        let (journal, backlog) = (self.log().status(), self.share.backlog.counts(&cx.io, topic.log.start()));
-        let status = self.share.status(cx.now(), topic.log.start());
+        let (journal, backlog) = (self.log().status(), self.leases.backlog.counts(&cx.io, topic.log.start()));
+        let status = self.leases.status(cx.now(), topic.log.start());
         let (mut ready, mut blocked, mut damaged) = (status.ready + backlog.ready, backlog.blocked, status.damaged);
         if let Some(damage) = self.blocking_damage(topic) {
             damaged += damage.end.0 - damage.start.0;
@@ -42,21 +42,21 @@ impl Queue {
 
     /// Adds the messages that it has not looked at to a number of those that it has. These can have been removed since.
     fn with_unseen(&self, topic: &PartitionState, seen: u64) -> u64 {
-        let (next, end) = (self.share.next(), topic.log.expected_stable());
+        let (next, end) = (self.leases.next(), topic.log.expected_stable());
         let counts = topic.log.message_counts();
         let all = seen + counts.between(next..end);
-        all.min(counts.between(self.share.floor()..end.max(next)))
+        all.min(counts.between(self.leases.floor()..end.max(next)))
     }
 
     pub(in crate::partition) fn contents(&self, cx: &Context, topic: &PartitionState) -> QueueContents {
-        let backlog = self.share.backlog.counts(&cx.io, topic.log.start());
+        let backlog = self.leases.backlog.counts(&cx.io, topic.log.start());
         cx.io.spend(meter::TOPIC);
         QueueContents {
             name: self.full_name.clone(),
             letters_producer: dead_letters::producer(&self.journal),
             created_ms: self.toml.created_ms,
             undelivered: self.with_unseen(topic, backlog.ready + backlog.blocked)
-                + topic.log.held_back(self.share.next()),
+                + topic.log.held_back(self.leases.next()),
         }
     }
 
@@ -64,15 +64,15 @@ impl Queue {
     pub(in crate::partition) fn detailed_status(&self, cx: &Context, topic: &PartitionState) -> QueueStatus {
         let mut status = self.status(cx, topic);
         cx.io.spend(status.reserved * meter::ENTRY);
-        status.dead_letters = self.share.died();
+        status.dead_letters = self.leases.died();
         status.details = JobCounts {
             done: self.done.count(),
-            failing: self.share.failing(),
-            hung: self.share.still_running.told().count() as u64,
-            stuck_workers: self.share.still_running.stuck_workers(),
+            failing: self.leases.failing(),
+            hung: self.leases.still_running.told().count() as u64,
+            stuck_workers: self.leases.still_running.stuck_workers(),
             limited_by: self.reached_limit(cx.now()).filter(|_| status.ready > 0 && !status.paused),
         };
-        for run in self.share.running(cx.now()) {
+        for run in self.leases.running(cx.now()) {
             status.longest_ms = status.longest_ms.max(run.ms);
             status.slow += u64::from(run.is_slow);
         }
@@ -87,25 +87,25 @@ impl Queue {
         (from, max): (Offset, u64),
         filter: (u64, Option<&Consumer>),
     ) -> Vec<PendingStatus> {
-        cx.io.spend(self.share.pending() * meter::ENTRY);
+        cx.io.spend(self.leases.pending() * meter::ENTRY);
         if let (_, Some(consumer)) = filter {
             self.take_up_by_name(consumer);
         }
-        let shown = |consumer: &Consumer| {
-            let (connection, mut name) = self.shown(consumer);
+        let render_consumer = |consumer: &Consumer| {
+            let (connection, mut name) = self.render_consumer(consumer);
             if op.is_for_streams {
                 op.caller.shorten(&mut name);
             }
             (connection, name)
         };
         let wants_run_times = op.caller.usage().wants_run_times;
-        let jobs = self.share.list(from, filter, cx.now(), shown).take(max as usize);
+        let jobs = self.leases.list(from, filter, cx.now(), render_consumer).take(max as usize);
         jobs.map(|job| PendingStatus { run: job.run.filter(|_| wants_run_times), ..job }).collect()
     }
 
     pub(in crate::partition) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerStatus> {
-        cx.io.spend(self.share.pending() * meter::ENTRY);
-        let mut list = self.share.consumers(cx.now(), |consumer| self.shown(consumer));
+        cx.io.spend(self.leases.pending() * meter::ENTRY);
+        let mut list = self.leases.consumers(cx.now(), |consumer| self.render_consumer(consumer));
         if op.is_for_streams {
             list = self.members.complete(cx.now(), list);
             list.iter_mut().for_each(|consumer| op.caller.shorten(&mut consumer.name));
@@ -120,15 +120,15 @@ impl Queue {
 
     fn add_hung_jobs(&self, consumers: &mut [ConsumerStatus]) {
         let mut hung: OrderedMap<(u64, String), (u64, bool)> = OrderedMap::new();
-        for (connection, note) in self.share.still_running.told() {
+        for (connection, mark) in self.leases.still_running.told() {
             if let Some(caller) = self.callers.get(&connection) {
-                let (count, is_stuck) = hung.entry(self.shown(&caller.consumer())).or_default();
-                (*count, *is_stuck) = (*count + 1, *is_stuck || note.fills_worker);
+                let (count, is_stuck) = hung.entry(self.render_consumer(&caller.consumer())).or_default();
+                (*count, *is_stuck) = (*count + 1, *is_stuck || mark.fills_worker);
             }
         }
         for consumer in consumers {
-            let shown = (consumer.connection, consumer.name.clone());
-            (consumer.hung, consumer.is_stuck) = hung.remove(&shown).unwrap_or_default();
+            let rendered = (consumer.connection, consumer.name.clone());
+            (consumer.hung, consumer.is_stuck) = hung.remove(&rendered).unwrap_or_default();
         }
     }
 
@@ -143,8 +143,8 @@ impl Queue {
         cx.io.spend(self.callers.len() as u64 * meter::ENTRY);
         let mut idle = Vec::new();
         for consumer in OrderedSet::from_iter(self.callers.values().map(Caller::consumer)) {
-            if self.share.reserved_by(&consumer) == 0 {
-                let (connection, name) = self.shown(&consumer);
+            if self.leases.reserved_by(&consumer) == 0 {
+                let (connection, name) = self.render_consumer(&consumer);
                 idle.push(ConsumerStatus { name, connection, ..ConsumerStatus::default() });
             }
         }
@@ -152,7 +152,7 @@ impl Queue {
     }
 
     /// A consumer as lists show it: the number of its connection, or 0, and its address or name.
-    pub(super) fn shown(&self, consumer: &Consumer) -> (u64, String) {
+    pub(super) fn render_consumer(&self, consumer: &Consumer) -> (u64, String) {
         let connection = if let Consumer::Connection(id) = consumer { id.0 } else { 0 };
         (connection, String::from(&*self.name_of(consumer)))
     }

@@ -115,8 +115,8 @@ impl Queue {
 
     #[inline]
     fn expects_times(&self, topic: &PartitionState) -> bool {
-        self.share.next() < self.look.suspected.max(self.look.needed).max(topic.log.scheduled_end())
-            || self.share.next().0 < self.share.cancellations().end()
+        self.leases.next() < self.look.suspected.max(self.look.needed).max(topic.log.scheduled_end())
+            || self.leases.next().0 < self.leases.cancellations().end()
     }
 
     /// What to wait for, if it is reading messages that may be due.
@@ -126,7 +126,7 @@ impl Queue {
 
     /// Whether the backlog can't grow.
     pub(super) fn is_cramped(&self, cx: &Context) -> bool {
-        let is_large = self.share.backlog.index().len() >= cx.io.scaled(STEP_MESSAGES);
+        let is_large = self.leases.backlog.index().len() >= cx.io.scaled(STEP_MESSAGES);
         self.look.is_disk_full || (is_large && cx.memory.is_full(MemoryCategory::State))
     }
 
@@ -135,19 +135,19 @@ impl Queue {
     pub(super) fn unseen_limit(&self, cx: &Context, topic: &PartitionState) -> Offset {
         // Without an order, a full disk or memory must not stop the consumers (P11).
         let waits = self.must_look(topic) && (self.is_ordered() || !self.is_cramped(cx));
-        if waits { self.share.next() } else { topic.log.stable() }
+        if waits { self.leases.next() } else { topic.log.stable() }
     }
 
     /// Makes messages due, and begins to look at further ones if that is needed.
     #[inline]
     pub(super) fn look_ahead(&mut self, cx: &mut Context, topic: &PartitionState) {
-        if self.share.backlog.index().scheduled() > 0 {
+        if self.leases.backlog.index().scheduled() > 0 {
             self.promote(cx, topic);
         }
         if self.must_look(topic) && !self.journal.is_behind() && self.is_open(cx) {
             self.pass_hidden(cx, topic);
         }
-        let (next, backlog) = (self.share.next(), &self.share.backlog);
+        let (next, backlog) = (self.leases.next(), &self.leases.backlog);
         // A gap at the start of the log is left to RESERVE, which reports it.
         if !self.must_look(topic) || !(topic.log.start()..topic.log.stable()).contains(&next) {
             return;
@@ -164,20 +164,20 @@ impl Queue {
     }
 
     fn unreadable(&self, topic: &PartitionState) -> Option<&UnreadableMessages> {
-        let next = self.share.next();
+        let next = self.leases.next();
         self.look.unreadable.as_ref().filter(|it| it.offsets.contains(&next) && next >= topic.log.start())
     }
 
     /// The damaged messages that hold back all later ones.
     pub(super) fn blocking_damage(&self, topic: &PartitionState) -> Option<Range<Offset>> {
-        self.unreadable(topic).map(|it| self.share.next()..it.offsets.end)
+        self.unreadable(topic).map(|it| self.leases.next()..it.offsets.end)
     }
 
     /// What a consumer is told of that.
     pub(super) fn check_no_damage_blocks(&self, topic: &PartitionState) -> Result<(), RequestError> {
         let Some(UnreadableMessages { offsets, error, .. }) = self.unreadable(topic) else { return Ok(()) };
         let partition = topic.part.as_ref().map_or(String::new(), |part| format!("{}:", part.index));
-        let (first, last) = (self.share.next().0, offsets.end.0 - 1);
+        let (first, last) = (self.leases.next().0, offsets.end.0 - 1);
         let jobs = if first == last {
             format!("job {partition}{first}")
         } else {
@@ -207,7 +207,7 @@ impl Queue {
         self.unreadable(topic).map(|it| it.read_again).filter(|at| *at > cx.now())
     }
 
-    fn note_unreadable(&mut self, cx: &mut Context, offsets: Range<Offset>, error: RequestError) {
+    fn pause_at_damage(&mut self, cx: &mut Context, offsets: Range<Offset>, error: RequestError) {
         let pause_ms = match &self.look.unreadable {
             Some(known) if known.offsets.contains(&offsets.start) => (2 * known.pause_ms).min(DAMAGED_MS),
             _ => {
@@ -225,13 +225,13 @@ impl Queue {
 
     /// Other ready messages don't count: a CANCEL or a PROMOTE can have added any number, and they come later.
     fn has_room_for_due(&self, cx: &Context) -> bool {
-        self.share.backlog.ready_by_time() < 2 * cx.io.scaled(READY_MAX)
+        self.leases.backlog.ready_by_time() < 2 * cx.io.scaled(READY_MAX)
     }
 
     fn promote(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.report_removed(cx, topic);
         for _ in 0..cx.io.scaled(STEP_MESSAGES) {
-            if !(self.has_room_for_due(cx) && self.share.backlog.promote(cx.io.now().wall_ms)) {
+            if !(self.has_room_for_due(cx) && self.leases.backlog.promote(cx.io.now().wall_ms)) {
                 break;
             }
             cx.io.spend(meter::REQUEST);
@@ -245,7 +245,7 @@ impl Queue {
             return;
         }
         self.look.reported = start;
-        let removed = self.share.backlog.index().from(from.0).take_while(|entry| entry.offset < start.0);
+        let removed = self.leases.backlog.index().from(from.0).take_while(|entry| entry.offset < start.0);
         let count = removed.filter(Entry::is_scheduled).count() as u64;
         if count > 0 {
             let [topic, group] = [topic.full_name(), &self.full_name].map(|name| FieldValue::Text(name.into()));
@@ -259,7 +259,7 @@ impl Queue {
     /// When to look for messages that have become due.
     #[inline]
     pub(super) fn next_due(&self, cx: &Context) -> Option<Instant> {
-        let earliest = self.share.backlog.index().earliest().filter(|_| self.has_room_for_due(cx))?;
+        let earliest = self.leases.backlog.index().earliest().filter(|_| self.has_room_for_due(cx))?;
         let left_ms = u64::try_from(earliest.due_ms.saturating_sub(cx.io.now().wall_ms)).unwrap_or(0);
         let at = cx.now().after_ms(left_ms.clamp(1, CLOCK_CHECK_MS));
         // Otherwise steady traffic would move the check for ever.
@@ -270,11 +270,11 @@ impl Queue {
     pub(super) fn resume_look(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) -> bool {
         let Some(mut found) = self.look.tasks.resume(task) else { return false };
         match found.damaged.take() {
-            Some((offsets, error)) => self.note_unreadable(cx, offsets, error),
+            Some((offsets, error)) => self.pause_at_damage(cx, offsets, error),
             None => self.look.unreadable = None,
         }
         if found.is_empty() {
-            self.changed(cx, topic);
+            self.advance(cx, topic);
             topic.wake(cx, &WakeCondition::Reads(self.key()));
         } else {
             self.look.found = found;
@@ -290,7 +290,7 @@ impl Queue {
         }
         // The queue may have moved meanwhile.
         let LookAheadResult { mut entries, mut foreign, .. } = core::mem::take(&mut self.look.found);
-        let next = self.share.next();
+        let next = self.leases.next();
         entries.retain(|entry| entry.offset >= next.0);
         self.look.is_disk_full = false;
         if entries.first().is_some_and(|first| first.offset == next.0) && self.is_open(cx) {
@@ -299,9 +299,9 @@ impl Queue {
             if let JournalAppend::At(_) = appended {
                 foreign.retain(|offset| *offset >= next.0);
                 // After a reset the queue meets cancelled jobs again.
-                if next.0 < self.share.cancellations().end() {
+                if next.0 < self.leases.cancellations().end() {
                     let offsets = entries.iter().map(|entry| entry.offset);
-                    foreign.extend(offsets.filter(|offset| self.share.cancellations().contains(*offset)));
+                    foreign.extend(offsets.filter(|offset| self.leases.cancellations().contains(*offset)));
                     foreign.sort_unstable();
                     foreign.dedup();
                 }
@@ -310,7 +310,7 @@ impl Queue {
                 self.look.found = LookAheadResult { entries, foreign, damaged: None };
             }
         }
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         if self.look.found.is_empty() || self.look.is_disk_full {
             topic.wake(cx, &WakeCondition::Reads(self.key()));
         }
@@ -319,20 +319,20 @@ impl Queue {
     /// Confirms messages that are for another queue. Their offsets are in order.
     pub(super) fn skip_foreign(&mut self, cx: &mut Context, offsets: &[u64]) {
         if !offsets.is_empty() {
-            offsets.iter().for_each(|offset| self.share.finish(Offset(*offset)));
-            self.journal.push_confirm(&journal::runs(offsets.iter().copied()), self.share.floor());
-            self.journal.flush(cx, &self.share);
+            offsets.iter().for_each(|offset| self.leases.finish(Offset(*offset)));
+            self.journal.push_confirm(&journal::runs(offsets.iter().copied()), self.leases.floor());
+            self.journal.flush(cx, &self.leases);
         }
     }
 
     /// Puts messages into the backlog: the next ones, or pending ones that were never delivered.
     pub(super) fn defer(&mut self, cx: &mut Context, entries: &[Entry]) -> JournalAppend {
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         let record = Extension::Notes { page: 0..0, entries: entries.into(), errors: Vec::new() };
         let appended = self.journal.append(cx, &record.encode());
         if let JournalAppend::At(_) = appended {
             cx.io.spend(entries.len() as u64 * meter::ENTRY);
-            entries.iter().for_each(|entry| self.share.defer(*entry));
+            entries.iter().for_each(|entry| self.leases.defer(*entry));
         }
         appended
     }
@@ -342,12 +342,12 @@ impl Queue {
 /// damaged one: its delivery finds that out.
 async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ordered: bool) -> LookAheadResult {
     let Range { start, end } = offsets;
-    let wanted =
+    let request =
         || ReadRequest { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
-    let mut delivered = read::deliver(io.clone(), log.clone(), wanted()).await;
+    let mut delivered = read::deliver(io.clone(), log.clone(), request()).await;
     // Consumers need not hear of a single failed read.
     if is_ordered && delivered.damage.is_some() {
-        delivered = read::deliver(io.clone(), log.clone(), wanted()).await;
+        delivered = read::deliver(io.clone(), log.clone(), request()).await;
     }
     let mut damaged = None;
     let seen = match &delivered.damage {

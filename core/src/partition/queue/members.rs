@@ -15,14 +15,14 @@ const MEMBERS_MAX: usize = 1000;
 const MEMBER_BYTES: u64 = 400;
 
 /// The named Redis consumers of one work queue.
-pub(super) struct Members {
+pub(super) struct NamedConsumers {
     seen: OrderedMap<Rc<str>, Instant>,
     memory: Reservation,
 }
 
-impl Members {
-    pub(super) fn new(cx: &Context) -> Members {
-        Members { seen: OrderedMap::new(), memory: cx.memory.part(MemoryCategory::State) }
+impl NamedConsumers {
+    pub(super) fn new(cx: &Context) -> NamedConsumers {
+        NamedConsumers { seen: OrderedMap::new(), memory: cx.memory.part(MemoryCategory::State) }
     }
 
     pub(super) fn has(&self, name: &str) -> bool {

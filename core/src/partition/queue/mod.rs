@@ -70,13 +70,13 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
-use dead_letters::DeadLetters;
+use dead_letters::DeadLetterMoves;
 use done_jobs::DoneJobs;
 use journal::Journal;
 use lease_table::{LeaseTable, QueueLimits};
-use limits::{Limits, Membership};
+use limits::{ConfiguredLimits, LimiterMembership};
 use look_ahead::LookAhead;
-use members::Members;
+use members::NamedConsumers;
 
 pub(crate) use leases::Confirmation;
 pub(crate) use throttle::WorkerLoad;
@@ -98,7 +98,7 @@ pub(super) struct Queue {
     maker: String,
     toml: TopicToml,
     alterations: Tasks<(Option<Operation>, Result<TopicToml, StorageError>)>,
-    share: LeaseTable,
+    leases: LeaseTable,
     look: LookAhead,
     /// Messages that were removed before they were ever delivered, until a consumer is told.
     gap: Option<Range<Offset>>,
@@ -106,16 +106,16 @@ pub(super) struct Queue {
     /// reset, and a job that it has skipped would come after its successors (P15).
     unforced_reset: Option<Offset>,
     journal: Journal,
-    dead_letters: DeadLetters,
-    members: Members,
+    dead_letters: DeadLetterMoves,
+    members: NamedConsumers,
     done: DoneJobs,
     /// The open connections that have got messages, and those of workers that have asked for some.
     callers: OrderedMap<ConnectionId, Caller>,
     deliveries: Tasks<delivery::DeliveryResult>,
     /// How many messages these tasks read.
     reading: u64,
-    limits: Option<Limits>,
-    membership: Option<Box<Membership>>,
+    limits: Option<ConfiguredLimits>,
+    membership: Option<Box<LimiterMembership>>,
     /// It had its limits in an earlier process, and has not joined their limiter yet.
     may_have_spent_tokens: bool,
     /// See `throttle.rs`. The next RESERVE removes those that no consumer has any more.
@@ -127,7 +127,7 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// A queue that was just created, or found at the start. Call [`Queue::changed`] next.
+    /// A queue that was just created, or found at the start. Call [`Queue::advance`] next.
     pub(super) fn new(
         cx: &Context,
         full_name: String,
@@ -135,11 +135,12 @@ impl Queue {
         driver: Driver,
         (toml, state): (TopicToml, QueueState),
     ) -> Queue {
-        let mut share = LeaseTable::recovered(state, cx.io.now(), cx.config.lease_ms_max, cx.config.delay_ms_max);
-        share.join(cx.memory.account(MemoryCategory::State));
-        let journal = Journal::new(driver, share.floor());
-        let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(TaskOwner::Log(journal.log().key())));
-        let (name, members, callers) = (names::folder(&full_name).into(), Members::new(cx), OrderedMap::new());
+        let mut leases = LeaseTable::recovered(state, cx.io.now(), cx.config.lease_ms_max, cx.config.delay_ms_max);
+        leases.join(cx.memory.account(MemoryCategory::State));
+        let journal = Journal::new(driver, leases.floor());
+        let (dead_letters, deliveries) =
+            (DeadLetterMoves::new(&journal), Tasks::new(TaskOwner::Log(journal.log().key())));
+        let (name, members, callers) = (names::folder(&full_name).into(), NamedConsumers::new(cx), OrderedMap::new());
         let (alterations, look) =
             (Tasks::new(TaskOwner::Log(journal.log().key())), LookAhead::new(journal.log().key()));
         let mut queue = Queue {
@@ -148,7 +149,7 @@ impl Queue {
             maker,
             toml,
             alterations,
-            share,
+            leases,
             look,
             gap: None,
             unforced_reset: None,
@@ -200,26 +201,26 @@ impl Queue {
 
     /// No message from this offset on was ever delivered.
     pub(super) fn next(&self) -> Offset {
-        self.share.next()
+        self.leases.next()
     }
 
     /// Whether it has confirmed, cancelled or given up a job from this offset on. It counts what is left of the offsets
     /// that it has passed, so it can say yes for an earlier job, or for an offset without a job.
     pub(super) fn may_have_finished(&self, topic: &PartitionState, from: Offset) -> bool {
-        let (first, floor) = (Offset(self.toml.begins).max(topic.log.start()), self.share.floor());
-        let unfinished = self.share.pending() + self.share.backlog.index().len();
+        let (first, floor) = (Offset(self.toml.begins).max(topic.log.start()), self.leases.floor());
+        let unfinished = self.leases.pending() + self.leases.backlog.index().len();
         first.max(from) < floor || (first.max(from) < self.next() && self.next().above(floor) > unfinished)
     }
 
     /// Adds all messages that are not confirmed, up to the offset that it returns.
     pub(super) fn unconfirmed(&self, live: &mut Vec<u64>) -> Offset {
-        let mut backlog = self.share.backlog.index().from(0).map(|entry| entry.offset);
-        live.extend(self.share.offsets().map(|offset| offset.0).chain(backlog.by_ref().take(PACKED_AROUND_MAX)));
+        let mut backlog = self.leases.backlog.index().from(0).map(|entry| entry.offset);
+        live.extend(self.leases.offsets().map(|offset| offset.0).chain(backlog.by_ref().take(PACKED_AROUND_MAX)));
         backlog.next().map_or(self.next(), Offset)
     }
 
     pub(super) fn reserved_by(&self, consumer: &Consumer) -> u64 {
-        self.share.reserved_by(consumer)
+        self.leases.reserved_by(consumer)
     }
 
     /// Whether a stop has to wait for nothing in the journal.
@@ -255,8 +256,8 @@ impl Queue {
             self.delivery_ended(cx, topic, ended);
         } else if let Some(progress) = self.journal.driver.resume(cx, task) {
             self.progress(cx, topic, progress);
-        } else if self.dead_letters.resume(cx, (topic, &self.full_name), (&mut self.share, &mut self.journal), task) {
-            self.changed(cx, topic);
+        } else if self.dead_letters.resume(cx, (topic, &self.full_name), (&mut self.leases, &mut self.journal), task) {
+            self.advance(cx, topic);
         } else if !self.resume_look(cx, topic, task) {
             self.resume_alteration(cx, topic, task);
         }
@@ -272,11 +273,11 @@ impl Queue {
             self.journal.rolled();
         }
         if progress.has_room {
-            self.journal.flush(cx, &self.share);
+            self.journal.flush(cx, &self.leases);
             topic.wake(cx, &WakeCondition::Room(self.key()));
             self.record_found(cx, topic);
         }
-        self.journal.write_page(cx, &self.share);
+        self.journal.write_page(cx, &self.leases);
         if let Some(level) = progress.moved {
             self.journal.driver.answer_below(cx, level, self.log().mark(level));
         }
@@ -291,17 +292,17 @@ impl Queue {
             }
             let durable = self.log().durable();
             let is_reset_forced = self.unforced_reset.take_if(|at| *at < durable).is_some();
-            if self.share.backlog.forced(durable) || is_reset_forced {
-                self.changed(cx, topic);
+            if self.leases.backlog.forced(durable) || is_reset_forced {
+                self.advance(cx, topic);
             }
         }
-        self.dead_letters.advance(cx, topic, &self.share, &self.journal);
+        self.dead_letters.advance(cx, topic, &self.leases, &self.journal);
     }
 
     /// The start of the topic's log may have moved.
     pub(super) fn start_moved(&mut self, cx: &mut Context, topic: &PartitionState) {
-        if self.share.offsets().next().is_some_and(|first| first < topic.log.start()) {
-            self.changed(cx, topic);
+        if self.leases.offsets().next().is_some_and(|first| first < topic.log.start()) {
+            self.advance(cx, topic);
         }
     }
 
@@ -310,32 +311,32 @@ impl Queue {
         self.timer = None;
         if cx.is_serving() {
             self.expire(cx, topic);
-            self.changed(cx, topic);
+            self.advance(cx, topic);
         }
     }
 
     /// A connection was closed: gives back the messages that it had reserved.
     pub(super) fn disconnect(&mut self, cx: &mut Context, topic: &PartitionState, caller: &Caller) {
         if !cx.is_serving() {
-            self.share.await_return(&Consumer::Connection(caller.connection()));
+            self.leases.await_return(&Consumer::Connection(caller.connection()));
         }
         // A stop of the broker is no failure of a job.
         let deliveries_max = self.deliveries_max(topic).filter(|_| cx.is_serving());
         let due = cx.now().after_ms(caller.usage().worker.map_or(0, |_| WORKER_EXIT_MS));
-        self.share.disconnect(caller.connection(), &caller.consumer(), due, deliveries_max);
+        self.leases.disconnect(caller.connection(), &caller.consumer(), due, deliveries_max);
         // That needs to know the connection's worker.
-        if self.share.has_ended_leases() {
+        if self.leases.has_ended_leases() {
             self.record_ended_leases(cx);
         }
         self.callers.remove(&caller.connection());
-        self.changed(cx, topic);
+        self.advance(cx, topic);
     }
 
     /// The message at this offset is durable in the dead-letter topic.
     pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &mut PartitionState, offset: Offset) {
-        self.dead_letters.finish(cx, &mut self.share, &mut self.journal, offset);
+        self.dead_letters.finish(cx, &mut self.leases, &mut self.journal, offset);
         topic.wake(cx, &WakeCondition::DeadLetter(topic.id()));
-        self.changed(cx, topic);
+        self.advance(cx, topic);
     }
 
     pub(super) fn force_dead_jobs(&mut self, cx: &mut Context) -> bool {
@@ -348,19 +349,19 @@ impl Queue {
 
     /// Whether a message that was delivered up to this time is on its way to the dead letters.
     pub(super) fn has_dying(&self, until: Instant) -> bool {
-        self.share.has_dying(until)
+        self.leases.has_dying(until)
     }
 
     /// Call this when messages may have become ready or dead letters, or a lease has another end.
-    pub(super) fn changed(&mut self, cx: &mut Context, topic: &PartitionState) {
-        if self.share.has_ended_leases() {
+    pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState) {
+        if self.leases.has_ended_leases() {
             self.record_ended_leases(cx);
         }
-        self.share.end_delays_below(topic.log.start(), cx.now());
-        self.dead_letters.advance(cx, topic, &self.share, &self.journal);
-        self.has_more(cx, topic);
+        self.leases.end_delays_below(topic.log.start(), cx.now());
+        self.dead_letters.advance(cx, topic, &self.leases, &self.journal);
+        self.topic_grew(cx, topic);
         let next = [
-            self.share.next_change(cx.now()),
+            self.leases.next_change(cx.now()),
             self.dead_letters.next_retry(),
             self.next_due(cx),
             self.next_read_of_damage(cx, topic),
@@ -374,7 +375,7 @@ impl Queue {
     // ---- consumers that wait ----
 
     /// Call this when the topic has more messages.
-    pub(super) fn has_more(&mut self, cx: &mut Context, topic: &PartitionState) {
+    pub(super) fn topic_grew(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.look_ahead(cx, topic);
         self.wake(cx, topic);
     }
@@ -393,7 +394,7 @@ impl Queue {
         if !self.can_deliver(cx, topic) {
             return None;
         }
-        if self.share.still_running.is_empty() {
+        if self.leases.still_running.is_empty() {
             return topic.waiters.pop(&cause);
         }
         let would_get_one = |it: &OperationId| self.can_deliver_to(cx, topic, self.worker_of(it.connection));
@@ -407,13 +408,13 @@ impl Queue {
     }
 
     fn can_deliver_to(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
-        self.has_job_for(cx, topic, worker) && !self.waits_for_limit(cx.now())
+        self.has_job_for(cx, topic, worker) && !self.wait_if_limited(cx.now())
     }
 
     /// The same without `concurrency` and `rate`.
     pub(super) fn has_job_for(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
         let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
-        let is_ready = self.share.has_ready(limit, self.bounds(cx, topic, worker), cx.now());
+        let is_ready = self.leases.has_ready(limit, self.bounds(cx, topic, worker), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.
         let has_gap = limit < start && start < topic.log.stable();
         (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name) && self.unforced_reset.is_none()
@@ -425,7 +426,7 @@ impl Queue {
         // Without memory for more, consumers get the messages that are pending already. A few new ones are always allowed,
         // so that nobody can stop a queue by filling the memory.
         if cx.memory.is_full(MemoryCategory::State) {
-            pending_max = pending_max.min(self.share.pending().max(PENDING_ALWAYS));
+            pending_max = pending_max.min(self.leases.pending().max(PENDING_ALWAYS));
         }
         let (held_max, deliveries_max) = (cx.config.pending_max.into(), self.deliveries_max(topic));
         QueueLimits { held_max, pending_max, deliveries_max, worker }

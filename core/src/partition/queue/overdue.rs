@@ -14,17 +14,17 @@ const LEASES_MAX: u64 = 16;
 
 /// For each consumer: a batch whose leases have expired, and on which it may still be working.
 #[derive(Debug, Default)]
-pub(super) struct Overdue(OrderedMap<Consumer, Batch>);
+pub(super) struct Overdue(OrderedMap<Consumer, ExpiredBatch>);
 
 #[derive(Debug, Default)]
-struct Batch {
+struct ExpiredBatch {
     unanswered: u64,
     expired: Instant,
     until: Instant,
 }
 
 impl Overdue {
-    pub(super) fn note_expired(&mut self, consumer: &Consumer, lease_ms: u64, now: Instant) {
+    pub(super) fn add_expired_lease(&mut self, consumer: &Consumer, lease_ms: u64, now: Instant) {
         if self.0.len() < CONSUMERS_MAX || self.0.contains_key(consumer) {
             let batch = self.0.entry(consumer.clone()).or_default();
             batch.until = now.after_ms(lease_ms.saturating_mul(batch.unanswered.min(LEASES_MAX)));
@@ -34,7 +34,7 @@ impl Overdue {
     }
 
     /// The consumer is done with so many jobs, whether it still had their leases or not.
-    pub(super) fn note_answered(&mut self, consumer: &Consumer, jobs: u64) {
+    pub(super) fn count_answers(&mut self, consumer: &Consumer, jobs: u64) {
         let Some(batch) = self.0.get_mut(consumer) else { return };
         batch.unanswered = batch.unanswered.saturating_sub(jobs);
         if batch.unanswered == 0 {
@@ -46,8 +46,8 @@ impl Overdue {
         self.0.retain(|_, batch| now < batch.until);
     }
 
-    /// `asked`: when the consumer was last known to be ready for jobs.
-    pub(super) fn is_busy(&self, consumer: &Consumer, asked: Instant, now: Instant) -> bool {
-        self.0.get(consumer).is_some_and(|batch| asked < batch.expired && now < batch.until)
+    /// `requested_at`: when the consumer was last known to be ready for jobs.
+    pub(super) fn is_busy(&self, consumer: &Consumer, requested_at: Instant, now: Instant) -> bool {
+        self.0.get(consumer).is_some_and(|batch| requested_at < batch.expired && now < batch.until)
     }
 }

@@ -34,21 +34,21 @@ impl Queue {
         if offset < topic.log.start() || topic.log.skip_hidden(offset) != offset {
             return unchanged;
         }
-        if offset >= self.share.next() {
+        if offset >= self.leases.next() {
             return self.look_for(cx, topic, op, offset);
         }
-        if self.share.may_be_deferred(offset) {
+        if self.leases.may_be_deferred(offset) {
             let message = format!("work queue {} is just reading job {offset}; {CONSEQUENCE}; try again", self.name);
             return Err(RequestError::new(Code::GroupBusy, message));
         }
         let now_ms = cx.io.now().wall_ms;
-        let appended = if let Some(entry) = self.share.backlog.index().get(offset.0).filter(|it| it.due_ms > now_ms) {
+        let appended = if let Some(entry) = self.leases.backlog.index().get(offset.0).filter(|it| it.due_ms > now_ms) {
             // An earlier release would wait for the time in the header.
             if !cx.io.enabled_features().contains(FrameFeatures::PROMOTED_JOBS) {
                 return Ok(Outcome::Done(Reply::NeedsFeatures(FrameFeatures::PROMOTED_JOBS)));
             }
             self.defer(cx, &[Entry { due_ms: Entry::PROMOTED, ..entry }])
-        } else if self.share.is_delayed(offset, cx.now()) {
+        } else if self.leases.is_delayed(offset, cx.now()) {
             self.end_delay(cx, offset)
         } else {
             return unchanged;
@@ -57,7 +57,7 @@ impl Queue {
             JournalAppend::At(at) => {
                 cx.outbox.push(op.id, Output::Held(Reply::Promoted { count: 1 }));
                 self.log().wait(Level::Durable, Offset(at), op.id, PendingReply::held(op));
-                self.changed(cx, topic);
+                self.advance(cx, topic);
                 Ok(Outcome::Pending)
             }
             JournalAppend::Later => Ok(self.journal.wait_for_room(cx)),
@@ -66,10 +66,10 @@ impl Queue {
     }
 
     fn end_delay(&mut self, cx: &mut Context, offset: Offset) -> JournalAppend {
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         let appended = self.journal.append(cx, &journal::encode_abort(offset.0, cx.io.now().wall_ms));
         if let JournalAppend::At(_) = appended {
-            self.share.postpone(offset, cx.now());
+            self.leases.postpone(offset, cx.now());
         }
         appended
     }

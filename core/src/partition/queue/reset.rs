@@ -29,12 +29,12 @@ impl Queue {
         let status = self.status(cx, topic);
         QueueProgress {
             log: topic.full_name().into(),
-            start: topic.log.skip_hidden(self.share.floor().max(topic.log.start())).0,
+            start: topic.log.skip_hidden(self.leases.floor().max(topic.log.start())).0,
             lag: status.ready
                 + status.reserved
                 + status.delayed
                 + status.blocked
-                + topic.log.held_back(self.share.next()),
+                + topic.log.held_back(self.leases.next()),
             leader_epoch: topic.log.storage().leader_epoch(),
             has_consumers: status.reserved + status.waiting > 0,
         }
@@ -52,7 +52,7 @@ impl Queue {
         let to = topic.check_durable(to)?.max(topic.log.start());
         self.check_reset(topic, to)?;
         // An earlier release would deliver the cancelled jobs.
-        if to.0 < self.share.cancellations().end() && !cx.io.enabled_features().contains(FrameFeatures::QUEUE_RESETS) {
+        if to.0 < self.leases.cancellations().end() && !cx.io.enabled_features().contains(FrameFeatures::QUEUE_RESETS) {
             return Ok(Outcome::Done(Reply::NeedsFeatures(FrameFeatures::QUEUE_RESETS)));
         }
         if validate_only {
@@ -62,21 +62,21 @@ impl Queue {
         self.gap = None;
         self.unforced_reset = self.is_ordered().then_some(at);
         self.answer_when_safe(cx, op, at);
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         Ok(Outcome::Pending)
     }
 
     fn check_reset(&self, topic: &PartitionState, to: Offset) -> Result<(), RequestError> {
         let (name, log) = (&self.full_name, topic.full_name());
-        if self.share.dying().next().is_some() {
+        if self.leases.dying().next().is_some() {
             let message = format!("work queue {name} of {log} is moving dead letters; try again");
             return Err(RequestError::new(Code::GroupBusy, message));
         }
-        if self.share.held() > 0 || topic.waiters.count(&WakeCondition::Message(self.key())) > 0 {
+        if self.leases.held() > 0 || topic.waiters.count(&WakeCondition::Message(self.key())) > 0 {
             let message = format!("work queue {name} of {log} has consumers; stop them first");
             return Err(RequestError::new(Code::GroupBusy, message));
         }
-        let known_from = self.share.cancellations().forgotten_below;
+        let known_from = self.leases.cancellations().forgotten_below;
         if to.0 < known_from {
             let message = format!(
                 "work queue {name} of {log} no longer knows which jobs before offset {known_from} were cancelled; \
@@ -88,7 +88,7 @@ impl Queue {
     }
 
     /// The retries of these failed jobs are in the topic. A reset runs those, so it treats these as cancelled.
-    pub(in crate::partition) fn note_retried(
+    pub(in crate::partition) fn mark_retried(
         &mut self,
         cx: &mut Context,
         topic: &PartitionState,
@@ -96,13 +96,13 @@ impl Queue {
         jobs: &OrderedSet<u64>,
     ) -> HandlerResult {
         // Retries must not crowd out cancellations, because the queue would then refuse resets.
-        let room = (cancellations_max(cx) / 2).saturating_sub(self.share.cancellations().ranges().len());
-        let is_finished = |job: &u64| *job < self.next().0 && self.share.has_finished(*job..job + 1);
+        let room = (cancellations_max(cx) / 2).saturating_sub(self.leases.cancellations().ranges().len());
+        let is_finished = |job: &u64| *job < self.next().0 && self.leases.has_finished(*job..job + 1);
         let offsets = Vec::from_iter(jobs.iter().copied().filter(is_finished).take(room).map(Offset));
         if offsets.is_empty() {
             return Ok(Outcome::Done(Reply::Done));
         }
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         let runs = journal::runs(offsets.iter().map(|offset| offset.0));
         let record = journal::encode_confirm(&[&runs[..], &[cancellations::RETRIED, cancellations::MARK]].concat());
         let at = match self.journal.append(cx, &record) {
@@ -111,7 +111,8 @@ impl Queue {
             JournalAppend::Full => return Err(self.no_room()),
         };
         for (first, count) in runs {
-            self.share.change_cancellations(|cancellations| cancellations.add_retried(first..first + u64::from(count)));
+            self.leases
+                .change_cancellations(|cancellations| cancellations.add_retried(first..first + u64::from(count)));
         }
         cx.outbox.push(op.id, Output::Held(Reply::Done));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
@@ -121,7 +122,7 @@ impl Queue {
 
     /// The journal has the cancellation of these jobs, and the queue has finished them.
     pub(super) fn note_cancelled(&mut self, cx: &Context, topic: &PartitionState, offsets: &[Offset]) {
-        self.share.change_cancellations(|cancellations| {
+        self.leases.change_cancellations(|cancellations| {
             for offset in offsets {
                 cancellations.insert(offset.0..offset.0 + 1);
             }
@@ -130,17 +131,17 @@ impl Queue {
     }
 
     pub(super) fn trim_cancellations(&mut self, cx: &Context, topic: &PartitionState) {
-        self.share.change_cancellations(|cancellations| cancellations.trim(topic.log.start().0));
+        self.leases.change_cancellations(|cancellations| cancellations.trim(topic.log.start().0));
         while self.has_too_many_cancellations(cx) {
             cx.io.spend(meter::ENTRY);
-            self.share.change_cancellations(|cancellations| cancellations.forget_oldest());
+            self.leases.change_cancellations(|cancellations| cancellations.forget_oldest());
         }
     }
 
     /// After a reset, those that the queue has not passed again must stay.
     fn has_too_many_cancellations(&self, cx: &Context) -> bool {
-        let mut ranges = self.share.cancellations().ranges();
-        ranges.len() > cancellations_max(cx) && ranges.next().is_some_and(|oldest| self.share.has_finished(oldest))
+        let mut ranges = self.leases.cancellations().ranges();
+        ranges.len() > cancellations_max(cx) && ranges.next().is_some_and(|oldest| self.leases.has_finished(oldest))
     }
 }
 

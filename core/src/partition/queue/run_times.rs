@@ -17,7 +17,7 @@ pub(super) struct RunTimes {
 
 impl RunTimes {
     #[inline]
-    pub(super) fn note_finished(&mut self, took_ms: u64) {
+    pub(super) fn add_run_time(&mut self, took_ms: u64) {
         let earlier_ms = self.slowest_recent_ms.unwrap_or(0);
         self.slowest_recent_ms = Some(took_ms.max(earlier_ms - earlier_ms / DECAY));
     }
@@ -36,10 +36,10 @@ mod tests {
     fn a_job_is_slow_beside_the_recent_ones() {
         let mut times = RunTimes::default();
         assert_eq!([299_999, 300_000].map(|ms| times.is_slow(ms)), [false, true]);
-        times.note_finished(600_000);
-        times.note_finished(5);
+        times.add_run_time(600_000);
+        times.add_run_time(5);
         assert_eq!([3_000_000, 6_000_000].map(|ms| times.is_slow(ms)), [false, true]);
-        (0..1000).for_each(|_| times.note_finished(5));
+        (0..1000).for_each(|_| times.add_run_time(5));
         assert_eq!([59_999, 60_000].map(|ms| times.is_slow(ms)), [false, true]);
     }
 }

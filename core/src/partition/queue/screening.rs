@@ -36,14 +36,14 @@ impl Queue {
         messages.for_each(|item| {
             let Item::Message { offset, message, deliveries } = item else { return };
             let due_ms = message.due_ms();
-            if !self.share.is_read_by(Offset(offset), by) {
+            if !self.leases.is_read_by(Offset(offset), by) {
             } else if message.only_queue().is_some_and(|only| only != name.as_bytes())
-                || self.share.cancellations().contains(offset)
+                || self.leases.cancellations().contains(offset)
             {
                 foreign.push(offset);
             } else if deliveries == Some(1)
                 && due_ms.is_some_and(|due_ms| due_ms > now_ms)
-                && !self.share.is_promoted(Offset(offset))
+                && !self.leases.is_promoted(Offset(offset))
             {
                 early.push(Entry::of(offset, &message, self.is_ordered()));
             } else if due_ms.unwrap_or(message.timestamp_ms) < oldest_ms {
@@ -57,7 +57,7 @@ impl Queue {
             self.journal.push(Extension::Take(journal::runs(old.iter().copied())).encode(), None);
         }
         for offset in &old {
-            self.share.give_up(Offset(*offset), journal::Reason::TooOld);
+            self.leases.give_up(Offset(*offset), journal::Reason::TooOld);
         }
         foreign.sort_unstable();
         self.skip_foreign(cx, &foreign);
@@ -71,7 +71,7 @@ impl Queue {
                 JournalAppend::Full => Some(NO_ROOM_MS),
             };
             if let Some(again) = again_ms.map(|ms| cx.now().after_ms(ms)) {
-                early.iter().for_each(|entry| self.share.postpone(Offset(entry.offset), again));
+                early.iter().for_each(|entry| self.leases.postpone(Offset(entry.offset), again));
             }
         }
         let mut out: Vec<u64> = early.iter().map(|entry| entry.offset).chain(foreign).chain(old).collect();

@@ -2,7 +2,7 @@
 
 use super::Queue;
 use super::lease_table::Backoff;
-use super::limits::Limits;
+use super::limits::ConfiguredLimits;
 use crate::api::Reply;
 use crate::context::Context;
 use crate::error::{ErrorKind, RequestError};
@@ -63,12 +63,12 @@ impl Queue {
     }
 
     pub(super) fn apply_settings(&mut self, cx: &Context) {
-        self.share.set_timeout(self.timeout_ms());
-        self.limits = Limits::of(&self.toml.queue);
+        self.leases.set_timeout(self.timeout_ms());
+        self.limits = ConfiguredLimits::of(&self.toml.queue);
         let (settings, longest) = (&self.toml.queue, QueueSetting::RetryMaxMs);
         let first_ms = settings.get_or_default(QueueSetting::RetryMs);
         let longest_ms = settings.get(longest).unwrap_or(settings.get_or_default(longest).max(first_ms));
-        self.share.backoff = Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) };
+        self.leases.backoff = Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) };
     }
 
     fn configured(&self, cx: &Context, topic: &PartitionState, caller: &Caller) -> Reply {
@@ -78,7 +78,7 @@ impl Queue {
         }
         all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, None)));
         all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
-        all.set(QueueSetting::RetryMaxMs, Some(self.share.backoff.longest_ms));
+        all.set(QueueSetting::RetryMaxMs, Some(self.leases.backoff.longest_ms));
         // The reply stays as released programs know it, unless these are used.
         for setting in [QueueSetting::TimeoutMs, QueueSetting::Concurrency, QueueSetting::Rate] {
             all.set(setting, self.toml.queue.get(setting).filter(|value| *value > 0));
@@ -138,7 +138,7 @@ impl Queue {
         }
         cx.pump_soon(self.key());
         topic.wake(cx, &WakeCondition::Reads(self.key()));
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         true
     }
 }

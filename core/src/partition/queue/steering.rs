@@ -30,26 +30,26 @@ impl Queue {
             let message = format!("work queue {} has order=key, and can't be moved; make a new one", self.name);
             return Err(RequestError::new(Code::WrongKind, message));
         }
-        if self.share.dying().any(|(offset, _)| offset >= to) {
+        if self.leases.dying().any(|(offset, _)| offset >= to) {
             let message = format!("work queue {} is moving dead letters; nothing was changed; try again", self.name);
             return Err(RequestError::new(Code::GroupBusy, message));
         }
-        if self.share.is_reading_from(to) {
+        if self.leases.is_reading_from(to) {
             return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
         }
         // Redis has no cancelled entries, so its clients get all again.
-        if to.0 < self.share.cancellations().end() {
-            let mut kept = self.share.cancellations().clone();
+        if to.0 < self.leases.cancellations().end() {
+            let mut kept = self.leases.cancellations().clone();
             kept.undo_from(to.0);
             if self.append_for_move(cx, &encode_cancellations(&kept))?.is_none() {
                 return Ok(self.journal.wait_for_room(cx));
             }
-            self.share.change_cancellations(|cancellations| *cancellations = kept);
+            self.leases.change_cancellations(|cancellations| *cancellations = kept);
         }
         let Some(at) = self.record_move(cx, topic, to, to)? else { return Ok(self.journal.wait_for_room(cx)) };
         cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         Ok(Outcome::Pending)
     }
 
@@ -63,33 +63,33 @@ impl Queue {
         kept_below: Offset,
     ) -> Result<Option<Offset>, RequestError> {
         // This comes first, so after a crash no skipped job looks done.
-        let mut noted = self.share.cancellations().clone();
-        noted.add_skipped(self.share.floor().max(topic.log.start()).0..to.0);
-        if noted.skipped != self.share.cancellations().skipped {
+        let mut noted = self.leases.cancellations().clone();
+        noted.add_skipped(self.leases.floor().max(topic.log.start()).0..to.0);
+        if noted.skipped != self.leases.cancellations().skipped {
             if self.append_for_move(cx, &encode_cancellations(&noted))?.is_none() {
                 return Ok(None);
             }
-            self.share.change_cancellations(|cancellations| *cancellations = noted);
+            self.leases.change_cancellations(|cancellations| *cancellations = noted);
         }
-        cx.io.spend(self.share.pending() * meter::ENTRY);
-        let mut state = self.share.checkpoint(cx.io.now());
+        cx.io.spend(self.leases.pending() * meter::ENTRY);
+        let mut state = self.leases.checkpoint(cx.io.now());
         state.pending.retain(|offset, _| *offset < kept_below.0);
         state.next = to.0;
         let Some(at) = self.append_for_move(cx, &encode_checkpoint(&state))? else { return Ok(None) };
-        self.share.move_to(to, kept_below);
+        self.leases.move_to(to, kept_below);
         self.done.clear();
-        self.share
+        self.leases
             .change_cancellations(|cancellations| cancellations.skipped.end = cancellations.skipped.end.min(to.0));
         // Retention and packing must spare at once what is to be delivered again.
-        self.journal.unconfirm_from(self.share.floor());
-        self.journal.confirmed_below(self.share.floor(), at);
+        self.journal.unconfirm_from(self.leases.floor());
+        self.journal.confirmed_below(self.leases.floor(), at);
         topic.log.cancel_packing();
         cx.recount_soon(topic.id());
         Ok(Some(at))
     }
 
     fn append_for_move(&mut self, cx: &mut Context, record: &[u8]) -> Result<Option<Offset>, RequestError> {
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         match self.journal.append(cx, record) {
             JournalAppend::At(at) => Ok(Some(Offset(at))),
             JournalAppend::Later => Ok(None),
@@ -111,29 +111,29 @@ impl Queue {
         if topic.is_paused(&self.name) {
             return Outcome::Done(Reply::Reassigned(alloc::vec::Vec::new()));
         }
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
             return wait;
         }
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let (slots, lease) = (self.allowance(cx.now()).slots, cx.now()..cx.now().after_ms(lease_ms));
-        let mut taken = self.share.claim(claim, None, false, slots, reader, lease);
+        let mut taken = self.leases.claim(claim, None, false, slots, reader, lease);
         let size = taken.len() as u32;
         let kept = Queue::kept_lease(&op.caller, lease_ms);
-        taken.retain(|taken| self.share.reassign(taken.offset, cx.now(), size, kept));
+        taken.retain(|taken| self.leases.reassign(taken.offset, cx.now(), size, kept));
         let reply = Reply::Reassigned(taken.iter().map(|taken| taken.offset.0).collect());
         let (Some(kept), Some(last)) = (kept, taken.last()) else {
-            self.changed(cx, topic);
+            self.advance(cx, topic);
             return Outcome::Done(reply);
         };
-        self.note_member(cx, op);
+        self.list_member(cx, op);
         // The reply waits until these records are written. Before that a start finds the earlier holders, or none.
         cx.outbox.push(op.id, Output::Held(reply));
         for job in &taken {
             let answered = (job.offset == last.offset).then_some(op.id);
             self.journal.push(encode_abort(job.offset.0, kept.as_due_ms()), answered);
         }
-        self.journal.flush(cx, &self.share);
-        self.changed(cx, topic);
+        self.journal.flush(cx, &self.leases);
+        self.advance(cx, topic);
         Outcome::Pending
     }
 
@@ -141,7 +141,7 @@ impl Queue {
     pub(in crate::partition) fn set_member(&mut self, cx: &Context, op: &Operation, name: &str, is_one: bool) -> bool {
         let name = op.caller.full_name(name);
         self.take_up_by_name(&Consumer::Named(name.clone()));
-        let was_one = self.members.has(&name) || self.share.reserved_by(&Consumer::Named(name.clone())) > 0;
+        let was_one = self.members.has(&name) || self.leases.reserved_by(&Consumer::Named(name.clone())) > 0;
         match is_one {
             true if was_one => {}
             true => self.members.see(cx, name),
@@ -150,7 +150,7 @@ impl Queue {
         was_one
     }
 
-    pub(super) fn note_member(&mut self, cx: &Context, op: &Operation) {
+    pub(super) fn list_member(&mut self, cx: &Context, op: &Operation) {
         if let (true, Consumer::Named(name)) = (op.is_for_streams, op.caller.consumer()) {
             self.members.see(cx, name);
         }

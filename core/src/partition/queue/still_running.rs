@@ -3,8 +3,8 @@
 //! A worker can't stop a thread. If it got such a job again, a job that hangs would take one of its slots with each
 //! delivery. So the queue passes these jobs over when that worker asks; other workers get them as usual.
 //!
-//! A note begins when the lease ends, and soon runs out unless the worker renews it with `BUSY`. So a job is never
-//! withheld from a worker that knows nothing of it. Notes are not stored.
+//! A mark begins when the lease ends, and soon runs out unless the worker renews it with `BUSY`. So a job is never
+//! withheld from a worker that knows nothing of it. Marks are not stored.
 
 use crate::budget::account::{Account, Reservation};
 use crate::effect::ConnectionId;
@@ -14,23 +14,23 @@ use crate::units::{Instant, Offset};
 /// How long a worker has to notice that it has lost a lease.
 pub(super) const NOTICE_MS: u64 = 5_000;
 /// The longest time for which one `BUSY` holds.
-pub(super) const NOTE_MS_MAX: u64 = 60_000;
-/// The most notes of a queue, and the memory for each (P13).
-const NOTES_MAX: usize = 1 << 14;
-const NOTE_BYTES: u64 = 96;
+pub(super) const BUSY_MS_MAX: u64 = 60_000;
+/// The most marks of a queue, and the memory for each (P13).
+const MARKS_MAX: usize = 1 << 14;
+const MARK_BYTES: u64 = 96;
 
 /// The jobs that workers still run after losing their leases.
 #[derive(Debug, Default)]
 pub(super) struct StillRunning {
     /// By the number of the worker, and the job.
-    notes: OrderedMap<(u64, Offset), Note>,
-    /// No note ends before this time.
+    marks: OrderedMap<(u64, Offset), BusyMark>,
+    /// No mark ends before this time.
     next_end: Option<Instant>,
     memory: Reservation,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Note {
+pub(super) struct BusyMark {
     pub(super) until: Instant,
     pub(super) has_timed_out: bool,
     /// The connection that has said `BUSY`. `None`: the queue only supposes it.
@@ -50,20 +50,20 @@ impl StillRunning {
     }
 
     #[inline]
-    pub(super) fn get(&self, worker: Option<u64>, job: Offset) -> Option<&Note> {
-        self.notes.get(&(worker?, job))
+    pub(super) fn get(&self, worker: Option<u64>, job: Offset) -> Option<&BusyMark> {
+        self.marks.get(&(worker?, job))
     }
 
-    pub(super) fn set(&mut self, worker: u64, job: Offset, note: Note) {
-        if self.notes.len() < NOTES_MAX || self.notes.contains_key(&(worker, job)) {
-            self.notes.insert((worker, job), note);
-            self.next_end = Some(self.next_end.map_or(note.until, |end| end.min(note.until)));
+    pub(super) fn set(&mut self, worker: u64, job: Offset, mark: BusyMark) {
+        if self.marks.len() < MARKS_MAX || self.marks.contains_key(&(worker, job)) {
+            self.marks.insert((worker, job), mark);
+            self.next_end = Some(self.next_end.map_or(mark.until, |end| end.min(mark.until)));
             self.count_memory();
         }
     }
 
     pub(super) fn remove(&mut self, worker: u64, job: Offset) {
-        self.notes.remove(&(worker, job));
+        self.marks.remove(&(worker, job));
         self.count_memory();
     }
 
@@ -73,24 +73,24 @@ impl StillRunning {
 
     pub(super) fn forget_ended(&mut self, now: Instant) {
         if self.next_end.is_some_and(|end| end <= now) {
-            self.notes.retain(|_, note| now < note.until);
-            self.next_end = self.notes.values().map(|note| note.until).min();
+            self.marks.retain(|_, mark| now < mark.until);
+            self.next_end = self.marks.values().map(|mark| mark.until).min();
             self.count_memory();
         }
     }
 
-    /// The notes that workers have confirmed.
-    pub(super) fn told(&self) -> impl Iterator<Item = (ConnectionId, &Note)> {
-        self.notes.values().filter_map(|note| Some((note.told_by?, note)))
+    /// The marks that workers have confirmed.
+    pub(super) fn told(&self) -> impl Iterator<Item = (ConnectionId, &BusyMark)> {
+        self.marks.values().filter_map(|mark| Some((mark.told_by?, mark)))
     }
 
     /// How many workers have no slot left.
     pub(super) fn stuck_workers(&self) -> u64 {
-        let stuck = self.notes.iter().filter(|(_, note)| note.fills_worker).map(|((worker, _), _)| *worker);
+        let stuck = self.marks.iter().filter(|(_, mark)| mark.fills_worker).map(|((worker, _), _)| *worker);
         OrderedSet::from_iter(stuck).len() as u64
     }
 
     fn count_memory(&mut self) {
-        self.memory.set(self.notes.len() as u64 * NOTE_BYTES);
+        self.memory.set(self.marks.len() as u64 * MARK_BYTES);
     }
 }

@@ -60,10 +60,10 @@ impl Queue {
         worker: Option<u64>,
         is_for_share_group: bool,
     ) -> bool {
-        if !self.share.has_due(worker, cx.now()) || topic.is_paused(&self.name) {
+        if !self.leases.has_due(worker, cx.now()) || topic.is_paused(&self.name) {
             return false;
         }
-        let reason = self.share.reason_of_next_if_alone(self.deliveries_max(topic), worker, cx.now());
+        let reason = self.leases.reason_of_next_if_alone(self.deliveries_max(topic), worker, cx.now());
         reason.is_some_and(|reason| reason != Reason::Aborted || is_for_share_group)
     }
 
@@ -72,10 +72,10 @@ impl Queue {
         !self.lone_jobs.is_empty()
     }
 
-    /// What the caller has, with the other connections of its worker. `asked`: see `Overdue::is_busy`.
-    pub(in crate::partition) fn holding(&self, cx: &Context, caller: &Caller, asked: Instant) -> WorkerLoad {
-        let of = |caller: &Caller| match self.share.first_of(&caller.consumer()) {
-            None if self.share.overdue.is_busy(&caller.consumer(), asked, cx.now()) => WorkerLoad::Jobs,
+    /// What the caller has, with the other connections of its worker. `requested_at`: see `Overdue::is_busy`.
+    pub(in crate::partition) fn worker_load(&self, cx: &Context, caller: &Caller, requested_at: Instant) -> WorkerLoad {
+        let of = |caller: &Caller| match self.leases.first_of(&caller.consumer()) {
+            None if self.leases.overdue.is_busy(&caller.consumer(), requested_at, cx.now()) => WorkerLoad::Jobs,
             None => WorkerLoad::Nothing,
             Some(offset) if self.lone_jobs.contains(&offset) => WorkerLoad::LoneJob,
             Some(_) => WorkerLoad::Jobs,
@@ -83,7 +83,7 @@ impl Queue {
         let Some(worker) = caller.usage().worker else { return of(caller) };
         cx.io.spend(self.callers.len() as u64 * meter::ENTRY);
         // A job from before the start may run in this worker.
-        let may_be_absent = caller.usage().token.is_some() && self.share.has_absent_holders();
+        let may_be_absent = caller.usage().token.is_some() && self.leases.has_absent_holders();
         let least = if may_be_absent { WorkerLoad::Jobs } else { WorkerLoad::Nothing };
         let is_of_worker = |other: &&Caller| {
             other.usage().worker == Some(worker) && other.principal().name() == caller.principal().name()
@@ -100,7 +100,7 @@ impl Queue {
     ) -> bool {
         match own {
             Some((consumer, from)) => {
-                self.share.is_claimed_alone(&consumer, from.max(topic.log.start()), self.deliveries_max(topic))
+                self.leases.is_claimed_alone(&consumer, from.max(topic.log.start()), self.deliveries_max(topic))
             }
             None => self.is_lone_job_due(cx, topic, None, true),
         }

@@ -26,7 +26,7 @@ impl Queue {
         kind: WaitingKind,
         (from, max): (u64, u64),
     ) -> (Vec<(u64, WaitingState)>, Range<u64>) {
-        let (backlog, now_ms, start) = (&self.share.backlog, cx.io.now().wall_ms, topic.log.start().0);
+        let (backlog, now_ms, start) = (&self.leases.backlog, cx.io.now().wall_ms, topic.log.start().0);
         let entries = backlog.index().from(from.max(start)).inspect(|_| _ = cx.io.spend(meter::ENTRY));
         let seen = entries.filter_map(|entry| Some((entry.offset, backlog.state(&entry, now_ms)?)));
         let is_meant = |(_, state): &(u64, WaitingState)| {
@@ -34,7 +34,7 @@ impl Queue {
                 || (kind == WaitingKind::Scheduled) == matches!(state, WaitingState::Scheduled { .. })
         };
         let end = if kind == WaitingKind::Scheduled { 0 } else { topic.log.stable().0 };
-        (seen.filter(is_meant).take(max as usize).collect(), from.max(start).max(self.share.next().0)..end)
+        (seen.filter(is_meant).take(max as usize).collect(), from.max(start).max(self.leases.next().0)..end)
     }
 
     /// Confirms messages that no consumer has. As after a CONFIRM, the reply waits for the force.
@@ -52,7 +52,7 @@ impl Queue {
         if let Some(wait) = self.await_visible(cx, topic, op, last, "nothing was cancelled")? {
             return Ok(wait);
         }
-        offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.share.next());
+        offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.leases.next());
         offsets.retain(|offset| topic.log.skip_hidden(*offset) == *offset);
         // A job that nobody will run needs no key, so the queue can go on after it.
         while let Some(damaged) = self.blocking_damage(topic).filter(|it| offsets.binary_search(&it.start).is_ok()) {
@@ -62,10 +62,10 @@ impl Queue {
                 JournalAppend::Full => return Err(self.no_room()),
             }
         }
-        if let Some(&last) = offsets.last().filter(|last| **last >= self.share.next()) {
+        if let Some(&last) = offsets.last().filter(|last| **last >= self.leases.next()) {
             return self.look_for(cx, topic, op, last);
         }
-        offsets.retain(|offset| self.share.can_cancel(*offset));
+        offsets.retain(|offset| self.leases.can_cancel(*offset));
         offsets.retain(|offset| !self.is_held_by_another(op, offset.0));
         if offsets.is_empty() {
             return Ok(Outcome::Done(Reply::Cancelled { count: 0 }));
@@ -75,7 +75,7 @@ impl Queue {
         };
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
-        offsets.iter().for_each(|offset| _ = self.share.finish_by(*offset, Some(at)));
+        offsets.iter().for_each(|offset| _ = self.leases.finish_by(*offset, Some(at)));
         self.note_finished(cx, topic, at);
         self.note_cancelled(cx, topic, &offsets);
         Ok(Outcome::Pending)
@@ -115,18 +115,18 @@ impl Queue {
 
     /// What it knows of one job.
     pub(in crate::partition) fn locate(&self, cx: &Context, topic: &PartitionState, job: Offset) -> JobInQueue {
-        let (backlog, cancellations) = (&self.share.backlog, self.share.cancellations());
+        let (backlog, cancellations) = (&self.leases.backlog, self.leases.cancellations());
         let waiting = backlog.index().get(job.0).and_then(|entry| backlog.state(&entry, cx.io.now().wall_ms));
-        let pending = self.share.list(job, (0, None), cx.now(), |consumer| self.shown(consumer)).next();
+        let pending = self.leases.list(job, (0, None), cx.now(), |consumer| self.render_consumer(consumer)).next();
         let is_cancelled = cancellations.contains(job.0);
         let stage = match (pending.filter(|pending| pending.offset == job.0), waiting) {
             // It may be in the reply of a RESERVE that has not seen its headers yet.
-            (Some(_), _) if self.share.may_be_deferred(job) && !is_cancelled => JobStage::Unseen,
+            (Some(_), _) if self.leases.may_be_deferred(job) && !is_cancelled => JobStage::Unseen,
             (Some(pending), _) if !is_cancelled => JobStage::Pending(pending),
             (_, Some(WaitingState::Scheduled { at_ms })) => JobStage::Scheduled { at_ms },
             (_, Some(WaitingState::Blocked)) => JobStage::Blocked { behind: backlog.first_of_key(job).map(|it| it.0) },
             (_, Some(WaitingState::Ready)) => JobStage::Ready,
-            _ if job >= self.share.next() && !is_cancelled => JobStage::Unseen,
+            _ if job >= self.leases.next() && !is_cancelled => JobStage::Unseen,
             _ if job.0 < self.toml.begins && !is_cancelled => JobStage::Skipped,
             _ if let Some(done) = self.done.newest_first().find(|done| done.offset == job.0) => {
                 JobStage::Done(done.clone())
@@ -137,7 +137,7 @@ impl Queue {
                 let is_in_doubt = job.0 < cancellations.forgotten_below || cancellations.skipped.contains(&job.0);
                 JobStage::Finished {
                     is_cancelled: (is_cancelled || !is_in_doubt).then_some(is_cancelled),
-                    letters: self.share.letters_to_search(job).map(|stored| DeadLetterIds {
+                    letters: self.leases.letters_to_search(job).map(|stored| DeadLetterIds {
                         producer,
                         stored,
                         since_ms,
@@ -150,37 +150,38 @@ impl Queue {
 
     /// Whether it has still to deliver this job, or to get its confirmation.
     pub(in crate::partition) fn owes(&self, topic: &PartitionState, job: Offset) -> bool {
-        let is_waiting =
-            job >= self.share.next() || self.share.is_pending(job) || self.share.backlog.index().get(job.0).is_some();
+        let is_waiting = job >= self.leases.next()
+            || self.leases.is_pending(job)
+            || self.leases.backlog.index().get(job.0).is_some();
         let is_stored = (topic.log.start()..topic.log.next()).contains(&job);
-        self.share.is_taken(job) || (is_waiting && is_stored && !self.share.cancellations().contains(job.0))
+        self.leases.is_taken(job) || (is_waiting && is_stored && !self.leases.cancellations().contains(job.0))
     }
 
     /// How many of these messages it has not finished. They may just have been removed from the log.
     pub(in crate::partition) fn unfinished_in(&self, topic: &PartitionState, range: Range<Offset>) -> u64 {
-        if self.share.floor() >= range.end {
+        if self.leases.floor() >= range.end {
             return 0;
         }
-        let pending = self.share.offsets().take_while(|job| *job < range.end).filter(|job| *job >= range.start);
-        let backlog = self.share.backlog.index().from(range.start.0).take_while(|entry| entry.offset < range.end.0);
+        let pending = self.leases.offsets().take_while(|job| *job < range.end).filter(|job| *job >= range.start);
+        let backlog = self.leases.backlog.index().from(range.start.0).take_while(|entry| entry.offset < range.end.0);
         let counts = topic.log.message_counts().including_removed_from(range.start);
-        let unseen = counts.between(self.share.next().max(range.start)..range.end);
+        let unseen = counts.between(self.leases.next().max(range.start)..range.end);
         (pending.count() + backlog.filter(|entry| !entry.is_taken()).count()) as u64 + unseen
     }
 
     /// Whether none of these jobs can be delivered any more.
     pub(in crate::partition) fn has_finished(&self, jobs: Range<u64>) -> bool {
-        self.share.has_finished(jobs)
+        self.leases.has_finished(jobs)
     }
 
     /// The cancellations that it remembers.
     pub(in crate::partition) fn cancelled(&self) -> impl Iterator<Item = Range<u64>> {
-        self.share.cancellations().ranges()
+        self.leases.cancellations().ranges()
     }
 
     /// Whether a client has cancelled all these jobs.
     pub(in crate::partition) fn has_withdrawn(&self, mut jobs: Range<u64>) -> bool {
-        let cancellations = self.share.cancellations();
+        let cancellations = self.leases.cancellations();
         jobs.all(|job| job < self.toml.begins || (cancellations.contains(job) && !cancellations.is_retried(job)))
     }
 
@@ -198,9 +199,9 @@ impl Queue {
         last: Offset,
     ) -> HandlerResult {
         self.skip_removed(cx, topic, op.id);
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
         self.look.needed = self.look.needed.max(last + 1);
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         if self.look.is_busy() {
             return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
         }

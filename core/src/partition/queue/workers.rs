@@ -13,7 +13,7 @@
 
 use super::Queue;
 use super::lease_table::EndedLease;
-use super::still_running::{NOTE_MS_MAX, NOTICE_MS, Note};
+use super::still_running::{BUSY_MS_MAX, BusyMark, NOTICE_MS};
 use crate::api::Reply;
 use crate::context::Context;
 use crate::effect::ConnectionId;
@@ -48,11 +48,11 @@ impl Queue {
     #[inline]
     pub(super) fn take_up_by_name(&mut self, consumer: &Consumer) {
         if let Consumer::Named(name) = consumer
-            && self.share.has_absent_holders()
+            && self.leases.has_absent_holders()
         {
             let holder = Holder::named(name);
-            for job in self.share.jobs_of(&Consumer::Absent(holder)) {
-                self.share.take_up(job, holder, consumer.clone());
+            for job in self.leases.jobs_of(&Consumer::Absent(holder)) {
+                self.leases.take_up(job, holder, consumer.clone());
             }
         }
     }
@@ -62,7 +62,7 @@ impl Queue {
     pub(super) fn take_up(&mut self, caller: &Caller, jobs: &[Offset]) {
         let Some(holder) = caller.holder() else { return };
         for job in jobs {
-            if self.share.take_up(*job, holder, caller.consumer()) {
+            if self.leases.take_up(*job, holder, caller.consumer()) {
                 self.note_caller(caller);
             }
         }
@@ -71,25 +71,25 @@ impl Queue {
     /// Records the end of the leases that a start would have kept. Their workers may not know of it yet.
     #[cold]
     pub(super) fn record_ended_leases(&mut self, cx: &mut Context) {
-        for EndedLease { offset, consumer, may_still_run, has_timed_out } in self.share.take_ended_leases() {
+        for EndedLease { offset, consumer, may_still_run, has_timed_out } in self.leases.take_ended_leases() {
             let caller = match &consumer {
                 Consumer::Connection(id) => self.callers.get(id),
                 named => self.callers.values().find(|caller| caller.consumer() == *named),
             };
             if let Some(worker) = caller.and_then(|caller| caller.usage().worker).filter(|_| may_still_run) {
-                let note =
-                    Note { until: cx.now().after_ms(NOTICE_MS), has_timed_out, told_by: None, fills_worker: false };
-                self.share.still_running.set(worker, offset, note);
+                let mark =
+                    BusyMark { until: cx.now().after_ms(NOTICE_MS), has_timed_out, told_by: None, fills_worker: false };
+                self.leases.still_running.set(worker, offset, mark);
             }
-            if let Some(due_ms) = self.share.stored_due_ms(offset, cx.io.now()).filter(|_| self.is_open(cx)) {
+            if let Some(due_ms) = self.leases.stored_due_ms(offset, cx.io.now()).filter(|_| self.is_open(cx)) {
                 self.journal.push(journal::encode_abort(offset.0, due_ms), None);
             }
         }
-        self.journal.flush(cx, &self.share);
+        self.journal.flush(cx, &self.leases);
     }
 
     /// BUSY: the caller's worker runs this job without a lease, and must not get it for so long.
-    pub(in crate::partition) fn note_busy(
+    pub(in crate::partition) fn mark_busy(
         &mut self,
         cx: &mut Context,
         topic: &PartitionState,
@@ -103,16 +103,16 @@ impl Queue {
         };
         self.note_caller(&op.caller);
         if for_ms == 0 {
-            self.share.still_running.remove(worker, job);
+            self.leases.still_running.remove(worker, job);
         } else {
             // After a restart the worker can have got the job once more. That delivery has not failed.
-            if self.share.holder(job) == Some(&op.caller.consumer()) {
-                self.share.give_back(job, cx.now(), Reason::Restarted, self.deliveries_max(topic));
+            if self.leases.holder(job) == Some(&op.caller.consumer()) {
+                self.leases.give_back(job, cx.now(), Reason::Restarted, self.deliveries_max(topic));
             }
-            let (until, told_by) = (cx.now().after_ms(for_ms.min(NOTE_MS_MAX)), Some(op.id.connection));
-            self.share.still_running.set(worker, job, Note { until, has_timed_out: false, told_by, fills_worker });
+            let (until, told_by) = (cx.now().after_ms(for_ms.min(BUSY_MS_MAX)), Some(op.id.connection));
+            self.leases.still_running.set(worker, job, BusyMark { until, has_timed_out: false, told_by, fills_worker });
         }
-        self.changed(cx, topic);
+        self.advance(cx, topic);
         Ok(Outcome::Done(Reply::Done))
     }
 }
