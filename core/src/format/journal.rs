@@ -1,6 +1,6 @@
 //! The operations of a work queue, as its journal stores them. The journal is a log like that of a topic, in a
 //! directory of its own, with one frame for each operation. docs/file-format.md describes the bytes.
-//! `partition/queue/lease_table.rs` has the state of a running work queue.
+//! `partition/queue/ledger/` has the state of a running work queue.
 //!
 //! - A reservation is written before the message is delivered, but it is not forced. So after a process crash every
 //!   delivery is counted. After a power loss the counts can be too low.

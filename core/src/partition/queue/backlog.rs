@@ -5,7 +5,7 @@
 //! | scheduled | waiting for its time. It does not hold back its key |
 //! | blocked | due, and behind another message of its key |
 //! | ready | next, when a consumer asks |
-//! | taken | pending in [`LeaseTable`](super::lease_table::LeaseTable). It is still here only if it holds back a key |
+//! | taken | pending in [`LeaseTable`](super::ledger::lease_table::LeaseTable). It is still here only if it holds back a key |
 
 use crate::api::WaitingState;
 use crate::budget::account::{Account, Reservation};

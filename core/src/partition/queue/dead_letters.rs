@@ -13,8 +13,8 @@
 //! Crash story: *the letter that was lost*. If the broker confirmed the message first, and then the power failed, the
 //! message would be neither in the queue nor among the dead letters.
 
-use super::journal::Journal;
-use super::lease_table::LeaseTable;
+use super::ledger::journal::Journal;
+use super::ledger::lease_table::LeaseTable;
 use crate::api::{Body, Content, Level, Publish};
 use crate::context::Context;
 use crate::context::notice::{DeadLetter, Notice};

@@ -3,7 +3,7 @@
 //! The reply is sent after the delivery is written to the journal, so that a killed broker forgets none.
 
 use super::Queue;
-use super::lease_table::{Delivery, QueueLimits, Reader, TakenMessage};
+use super::ledger::lease_table::{Delivery, QueueLimits, Reader, TakenMessage};
 use super::limits::Allowance;
 use crate::api::{Claim, Messages, OperationId, Reply, command};
 use crate::budget::memory::MemoryCategory;

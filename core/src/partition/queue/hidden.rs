@@ -4,7 +4,7 @@
 //! others. Such a confirmation needs no force: if a crash loses it, the queue finds these offsets hidden again.
 
 use super::Queue;
-use super::lease_table::{QueueLimits, Reader, TakenMessage};
+use super::ledger::lease_table::{QueueLimits, Reader, TakenMessage};
 use crate::api::OperationId;
 use crate::context::Context;
 use crate::format::journal::OffsetRun;
@@ -25,7 +25,7 @@ impl Queue {
         }
     }
 
-    /// As [`LeaseTable::take`](super::lease_table::LeaseTable::take), but hidden offsets don't count towards `max`. The
+    /// As [`LeaseTable::take`](super::ledger::lease_table::LeaseTable::take), but hidden offsets don't count towards `max`. The
     /// delivery flushes the journal, so call [`Queue::pass_hidden`] first.
     #[inline(never)]
     pub(super) fn take_around_hidden(

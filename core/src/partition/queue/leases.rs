@@ -3,7 +3,7 @@
 //! The reply to a CONFIRM or a REJECT is sent after its record is forced.
 
 use super::Queue;
-use super::lease_table::{Backoff, LastRun, TimedOut};
+use super::ledger::lease_table::{Backoff, LastRun, TimedOut};
 use crate::api::{DoneJob, Level, Reply};
 use crate::budget::memory::MemoryCategory;
 use crate::context::Context;

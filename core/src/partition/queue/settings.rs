@@ -1,7 +1,7 @@
 //! The settings of a work queue, and CONFIGURE. They stand in `queue.toml`, so a queue has them from the moment at which it has its name.
 
 use super::Queue;
-use super::lease_table::Backoff;
+use super::ledger::lease_table::Backoff;
 use super::limits::ConfiguredLimits;
 use crate::api::Reply;
 use crate::context::Context;

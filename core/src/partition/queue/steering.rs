@@ -1,7 +1,7 @@
 //! Changes to a work queue that deliver nothing, for the commands for streams: moving it, handing messages over, and naming consumers.
 
 use super::Queue;
-use super::lease_table::Reader;
+use super::ledger::lease_table::Reader;
 use crate::api::{Claim, Level, Reply};
 use crate::budget::meter;
 use crate::context::Context;

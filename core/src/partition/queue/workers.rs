@@ -12,7 +12,7 @@
 //! A later delivery comes later in the journal, so no start finds a lease beside a newer one.
 
 use super::Queue;
-use super::lease_table::EndedLease;
+use super::ledger::lease_table::EndedLease;
 use super::still_running::{BUSY_MS_MAX, BusyMark, NOTICE_MS};
 use crate::api::Reply;
 use crate::context::Context;

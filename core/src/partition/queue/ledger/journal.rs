@@ -24,8 +24,8 @@ use alloc::vec::Vec;
 use core::mem;
 
 /// The journal's log, its waiting records and its newest checkpoint.
-pub(super) struct Journal {
-    pub(super) driver: Driver,
+pub(in crate::partition::queue) struct Journal {
+    pub(crate) driver: Driver,
     /// Records that have taken effect and are not in the log yet.
     records: VecDeque<WaitingRecord>,
     checkpoint: CheckpointState,
@@ -73,7 +73,7 @@ enum CheckpointState {
 
 impl Journal {
     /// `confirmed`: what the log says of the messages below it.
-    pub(super) fn new(driver: Driver, confirmed: Offset) -> Journal {
+    pub(crate) fn new(driver: Driver, confirmed: Offset) -> Journal {
         let (records, confirmations) = (VecDeque::new(), VecDeque::new());
         Journal {
             driver,
@@ -86,26 +86,26 @@ impl Journal {
         }
     }
 
-    pub(super) fn log(&self) -> &LogHandle {
+    pub(crate) fn log(&self) -> &LogHandle {
         self.driver.log()
     }
 
-    pub(super) fn confirmed(&self) -> Offset {
+    pub(crate) fn confirmed(&self) -> Offset {
         self.confirmed
     }
 
     /// Adds a record. The held reply of `awaited_by` is sent when it is written.
-    pub(super) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<OperationId>) {
+    pub(crate) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<OperationId>) {
         self.records.push_back(WaitingRecord { bytes, awaited_by, ..WaitingRecord::default() });
     }
 
     /// Adds a record with the errors of jobs.
-    pub(super) fn push_errors(&mut self, bytes: Vec<u8>) {
+    pub(crate) fn push_errors(&mut self, bytes: Vec<u8>) {
         self.records.push_back(WaitingRecord { bytes, has_errors: true, ..WaitingRecord::default() });
     }
 
     /// Adds a confirmation for which nobody waits. With it all messages below `floor` are confirmed.
-    pub(super) fn push_confirm(&mut self, runs: &[OffsetRun], floor: Offset) {
+    pub(crate) fn push_confirm(&mut self, runs: &[OffsetRun], floor: Offset) {
         self.records.push_back(WaitingRecord {
             bytes: encode_confirm(runs),
             floor: Some(floor),
@@ -114,28 +114,28 @@ impl Journal {
     }
 
     /// The operations whose held replies wait for a record that is not in the log yet.
-    pub(super) fn awaited_by(&self) -> impl Iterator<Item = OperationId> {
+    pub(crate) fn awaited_by(&self) -> impl Iterator<Item = OperationId> {
         self.records.iter().filter_map(|record| record.awaited_by)
     }
 
     /// Notes that all messages below `floor` are confirmed as soon as the journal is forced up to and including `at`.
-    pub(super) fn confirmed_below(&mut self, floor: Offset, at: Offset) {
+    pub(crate) fn confirmed_below(&mut self, floor: Offset, at: Offset) {
         self.confirmations.push_back((at, floor));
     }
 
     /// No message from `floor` on counts as confirmed any more, whatever earlier records say.
-    pub(super) fn unconfirm_from(&mut self, floor: Offset) {
+    pub(crate) fn unconfirm_from(&mut self, floor: Offset) {
         self.confirmed = self.confirmed.min(floor);
         self.confirmations.iter_mut().for_each(|(_, below)| *below = floor.min(*below));
     }
 
     /// Whether nothing is left to write. A checkpoint that is due does not count if the disk has no space.
-    pub(super) fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         self.records.is_empty() && (self.checkpoint != CheckpointState::Due || !self.log().has_space())
     }
 
     /// Gives the log its segment size, which depends on the settings and on the size of a checkpoint.
-    pub(super) fn apply_rules(&self, cx: &Context) {
+    pub(crate) fn apply_rules(&self, cx: &Context) {
         // Pages must not take the place of the first operation. That would begin a new segment, which begins with a checkpoint
         // and its pages, and so on for ever. Each page has a frame and a force of its own.
         let around_pages = self.pages * (frame::OVERHEAD_BYTES as u64 + u64::from(cx.config.pad_forces));
@@ -145,14 +145,14 @@ impl Journal {
     }
 
     /// The log has a new segment, which begins with a checkpoint.
-    pub(super) fn rolled(&mut self) {
+    pub(crate) fn rolled(&mut self) {
         self.checkpoint = CheckpointState::Due;
     }
 
     /// Writes the waiting records, as far as the log has space. If the disk is full, the operations that wait for them
     /// are answered anyway: a delivery count that is too low after a restart is better than consumers that get no
     /// messages.
-    pub(super) fn flush(&mut self, cx: &mut Context, leases: &LeaseTable) {
+    pub(crate) fn flush(&mut self, cx: &mut Context, leases: &LeaseTable) {
         if self.checkpoint == CheckpointState::Due {
             let bytes = encode_checkpoint(&leases.checkpoint(cx.io.now()), leases.backlog.index());
             match self.append_now(cx, &bytes) {
@@ -180,7 +180,7 @@ impl Journal {
 
     /// Writes the next page behind a checkpoint, if one is missing. One at a time, so that clients are served in between.
     #[inline]
-    pub(super) fn write_page(&mut self, cx: &mut Context, leases: &LeaseTable) {
+    pub(crate) fn write_page(&mut self, cx: &mut Context, leases: &LeaseTable) {
         let CheckpointState::Paging { base, from } = self.checkpoint else { return };
         if self.is_behind() || !self.log().has_space() || !cx.is_serving() || self.log().is_deleted() {
             return;
@@ -203,18 +203,18 @@ impl Journal {
 
     /// Writes the waiting records. If some are left, returns the wait for an operation that would add more: they could
     /// pile up in memory.
-    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, leases: &LeaseTable) -> Option<Outcome> {
+    pub(crate) fn flush_or_wait(&mut self, cx: &mut Context, leases: &LeaseTable) -> Option<Outcome> {
         self.flush(cx, leases);
         (self.is_behind() && self.log().has_space()).then(|| self.wait_for_room(cx))
     }
 
-    pub(super) fn wait_for_room(&self, cx: &mut Context) -> Outcome {
+    pub(crate) fn wait_for_room(&self, cx: &mut Context) -> Outcome {
         cx.pump_soon(self.log().key());
         Outcome::wait([WakeCondition::Room(self.log().key())])
     }
 
     /// Writes a record that has not taken effect yet, unless others have to be written first.
-    pub(super) fn append(&self, cx: &mut Context, record: &[u8]) -> JournalAppend {
+    pub(crate) fn append(&self, cx: &mut Context, record: &[u8]) -> JournalAppend {
         match self.is_behind() {
             true if self.log().has_space() => JournalAppend::Later,
             true => JournalAppend::Full,
@@ -224,7 +224,7 @@ impl Journal {
 
     /// The durable watermark has moved, so the segments before a durable checkpoint can be removed. Returns whether
     /// confirmations have become durable.
-    pub(super) fn forced(&mut self, cx: &mut Context) -> bool {
+    pub(crate) fn forced(&mut self, cx: &mut Context) -> bool {
         let (durable, waiting) = (self.log().durable(), self.confirmations.len());
         while let Some((_, floor)) = self.confirmations.pop_front_if(|(at, _)| *at < durable) {
             self.confirmed = floor;
@@ -239,7 +239,7 @@ impl Journal {
     }
 
     /// Whether something has to be written before the next record.
-    pub(super) fn is_behind(&self) -> bool {
+    pub(crate) fn is_behind(&self) -> bool {
         !self.records.is_empty() || self.checkpoint == CheckpointState::Due
     }
 

@@ -1,0 +1,401 @@
+//! A work queue: which consumer has reserved which message, and until when (P15).
+//!
+//! A message is delivered to one consumer at a time. It belongs to this consumer until the consumer confirms it or gives it
+//! back, or the lease expires. If the consumer is a connection without a name, the lease also ends with the connection. Messages that were given back are delivered again
+//! before new ones, in the order in which they become due. Leases use the monotonic clock.
+//! What survives a restart is in the [`journal`](crate::format::journal), and includes a [`KeptLease`].
+//!
+//! | a message | is |
+//! |---|---|
+//! | below `next` and not pending | in the [backlog](crate::partition::queue::backlog), confirmed, or no longer in the log |
+//! | pending and reading | being read from the log, for a RESERVE or a CLAIM |
+//! | pending and leased | at a consumer |
+//! | pending and ready | delivered again when it is due |
+//! | pending and dying | on its way to the dead letters |
+//! | from `next` on | not delivered yet |
+
+mod failures;
+mod job;
+mod leases;
+mod lists;
+mod taking;
+
+pub(in crate::partition::queue) use failures::Backoff;
+pub(in crate::partition::queue) use job::Delivery;
+pub(in crate::partition::queue) use leases::{EndedLease, TimedOut};
+pub(in crate::partition::queue) use taking::{QueueLimits, Reader, TakenMessage};
+
+use crate::api::OperationId;
+use crate::budget::account::{Account, Reservation};
+use crate::event::Now;
+use crate::format::backlog::Entry;
+use crate::format::cancellations::Cancellations;
+use crate::format::journal::{self, JournalState, OffsetRun, PendingMessage, Reason};
+use crate::format::kept_lease::KeptLease;
+use crate::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
+use crate::operation::Consumer;
+use crate::partition::queue::backlog::Backlog;
+use crate::partition::queue::overdue::Overdue;
+use crate::partition::queue::run_times::RunTimes;
+use crate::partition::queue::still_running::StillRunning;
+use crate::units::{Instant, Offset};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
+use core::ops::Range;
+use failures::FAILING_DELIVERIES;
+use job::{LeaseState, Pending};
+
+/// What is known of a message that was just finished.
+pub(in crate::partition::queue) struct LastRun {
+    pub(crate) deliveries: u32,
+    pub(crate) consumer: Option<Consumer>,
+    pub(crate) began: Option<Instant>,
+}
+
+/// A work queue. The module documentation explains the states of a message. The sets are indexes of `pending`.
+#[derive(Debug, Default)]
+pub(in crate::partition::queue) struct LeaseTable {
+    next: Offset,
+    pending: BTreeMap<Offset, Pending>,
+    lease_ends: BTreeSet<(Instant, Offset)>,
+    owned: BTreeMap<Consumer, BTreeSet<Offset>>,
+    ready: BTreeSet<(Instant, Offset)>,
+    dying: BTreeSet<Offset>,
+    /// The pending messages that could not be read at the last attempt.
+    damaged: BTreeSet<Offset>,
+    /// The sequence of the next dead letter.
+    sequence: u32,
+    pub(crate) backlog: Backlog,
+    pub(crate) backoff: Backoff,
+    /// The keys of `lease_ends` depend on it.
+    timeout_ms: Option<u64>,
+    run_times: RunTimes,
+    /// No message from this offset on has become a dead letter.
+    failed_below: Offset,
+    pub(crate) overdue: Overdue,
+    pub(crate) still_running: StillRunning,
+    ended_leases: Vec<EndedLease>,
+    /// The pending messages that have failed [`FAILING_DELIVERIES`] times.
+    failing: BTreeSet<Offset>,
+    errors: Errors,
+    error_bytes: u64,
+    cancellations: Cancellations,
+    cancellations_memory: Reservation,
+    /// What the pending messages take of the memory.
+    memory: Reservation,
+}
+
+/// The memory for a pending message (P13).
+const PENDING_BYTES: u64 = 192;
+
+fn error_bytes(error: &str) -> u64 {
+    error.len() as u64 + 64
+}
+
+impl LeaseTable {
+    /// Creates the state from the journal. The leases that it has kept begin anew, because nobody could extend them
+    /// meanwhile. No lease is longer than `lease_ms_max`, and no message waits for longer than `delay_ms_max`.
+    pub(crate) fn recovered(state: QueueState, now: Now, lease_ms_max: u64, delay_ms_max: u64) -> LeaseTable {
+        let QueueState { replayed, backlog, errors, cancellations, .. } = state;
+        let mut leases =
+            LeaseTable { next: Offset(replayed.next), sequence: replayed.sequence, ..LeaseTable::default() };
+        (leases.backlog, leases.error_bytes) =
+            (Backlog::recovered(backlog), errors.values().map(|it| error_bytes(it)).sum());
+        leases.errors = errors;
+        if replayed.sequence > 0 {
+            leases.failed_below = leases.next;
+        }
+        leases.change_cancellations(|own| *own = cancellations);
+        let since = Instant(now.monotonic_ns);
+        for (offset, kept) in &replayed.pending {
+            // If the wall clock was set back, the message still does not wait longer than its original delay.
+            let left_ms = u64::try_from(kept.due_ms.saturating_sub(now.wall_ms)).unwrap_or(0);
+            let left_ms = left_ms.min(kept.delay_ms).min(delay_ms_max);
+            let due = if left_ms == 0 { Instant::ZERO } else { since.after_ms(left_ms) };
+            let state = match (kept.dying, KeptLease::from_due_ms(kept.due_ms)) {
+                (Some(dying), _) => LeaseState::Dying(dying),
+                (None, Some(lease)) => LeaseState::Leased {
+                    consumer: Consumer::Absent(lease.holder()),
+                    until: since.after_ms(lease.lease_ms().min(lease_ms_max)),
+                    delivery: Delivery { kept: Some(lease), spans_restart: true, ..Delivery::new(since, 1) },
+                },
+                (None, None) => LeaseState::Ready { due },
+            };
+            if kept.deliveries >= FAILING_DELIVERIES && kept.dying.is_none() {
+                leases.failing.insert(Offset(*offset));
+            }
+            let (deliveries, is_promoted) = (kept.deliveries, kept.due_ms == Entry::PROMOTED_AT_MS);
+            leases.insert(Offset(*offset), Pending { deliveries, is_promoted, ..Pending::new(since, state) });
+        }
+        leases
+    }
+
+    /// Counts the pending messages in this account.
+    pub(crate) fn join(&mut self, account: &Account) {
+        self.memory.join(account);
+        self.backlog.join(account);
+        self.still_running.join(account);
+        self.cancellations_memory.join(account);
+    }
+
+    /// The state that must survive a restart.
+    pub(crate) fn checkpoint(&self, now: Now) -> JournalState {
+        debug_assert!(self.are_indexes_exact(), "each pending message is in the index of its state alone");
+        let kept = |pending: &Pending| {
+            let dying = if let LeaseState::Dying(dying) = pending.state { Some(dying) } else { None };
+            PendingMessage { deliveries: pending.deliveries, due_ms: pending.stored_due_ms(now), delay_ms: 0, dying }
+        };
+        let pending = self.pending.iter().map(|(offset, pending)| (offset.0, kept(pending))).collect();
+        JournalState { next: self.next.0, pending, sequence: self.sequence }
+    }
+
+    /// No message from this offset on was ever delivered.
+    pub(crate) fn next(&self) -> Offset {
+        self.next
+    }
+
+    /// Every message below this offset is confirmed, or no longer in the log.
+    pub(crate) fn floor(&self) -> Offset {
+        let pending = self.pending.keys().next().copied().unwrap_or(self.next);
+        self.backlog.index().first().map_or(pending, |first| pending.min(Offset(first)))
+    }
+
+    /// The offsets of all pending messages, in order.
+    pub(crate) fn offsets(&self) -> impl Iterator<Item = Offset> + '_ {
+        self.pending.keys().copied()
+    }
+
+    /// How many messages are pending.
+    pub(crate) fn pending(&self) -> u64 {
+        self.pending.len() as u64
+    }
+
+    /// How many messages consumers have, with those that are dying.
+    pub(crate) fn held(&self) -> u64 {
+        (self.pending.len() - self.ready.len()) as u64
+    }
+
+    /// The same without those that are dying.
+    pub(crate) fn at_consumers(&self) -> u64 {
+        self.held() - self.dying.len() as u64
+    }
+
+    pub(crate) fn is_pending(&self, offset: Offset) -> bool {
+        self.pending.contains_key(&offset)
+    }
+
+    /// Whether a consumer has the message, or is about to get it.
+    pub(crate) fn is_taken(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| pending.state.consumer().is_some())
+    }
+
+    /// Puts the next message, or a pending one, into the backlog.
+    pub(crate) fn defer(&mut self, entry: Entry) {
+        if entry.offset < self.next.0 {
+            self.finish(Offset(entry.offset));
+        }
+        self.next = self.next.max(Offset(entry.offset + 1));
+        self.backlog.add(entry);
+    }
+
+    /// Makes messages of the backlog pending, until [`LeaseTable::take`] finds `max`. Returns their offsets, in order.
+    pub(crate) fn take_from_backlog(&mut self, max: u64, bounds: QueueLimits, now: Instant) -> Vec<u64> {
+        let due = self.due(bounds.worker, now).take(max as usize).count() as u64;
+        let count = (max - due).min(self.room_for_new(bounds)).min(bounds.held_max.saturating_sub(self.held() + due));
+        let mut offsets = Vec::new();
+        // The times keep their order.
+        for due in 0..count {
+            let Some((offset, is_promoted)) = self.backlog.take() else { break };
+            let state = LeaseState::Ready { due: Instant(due).min(now) };
+            self.insert(offset, Pending { is_promoted, ..Pending::new(now, state) });
+            offsets.push(offset.0);
+        }
+        offsets.sort_unstable();
+        offsets
+    }
+
+    pub(crate) fn is_promoted(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| pending.is_promoted)
+    }
+
+    /// Whether it is pending, but goes to the backlog if it turns out to be scheduled.
+    pub(crate) fn may_be_deferred(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| {
+            let is_new = pending.deliveries == 0 && pending.reason == Reason::Restarted;
+            is_new && !pending.is_promoted && !matches!(pending.state, LeaseState::Dying(_))
+        })
+    }
+
+    /// Whether the message waits for a consumer, or for its time.
+    pub(crate) fn can_cancel(&self, offset: Offset) -> bool {
+        match self.pending.get(&offset) {
+            Some(pending) => matches!(pending.state, LeaseState::Ready { .. }),
+            None => self.backlog.index().get(offset.0).is_some(),
+        }
+    }
+
+    pub(crate) fn cancellations(&self) -> &Cancellations {
+        &self.cancellations
+    }
+
+    pub(crate) fn change_cancellations(&mut self, change: impl FnOnce(&mut Cancellations)) {
+        change(&mut self.cancellations);
+        self.cancellations_memory.set(self.cancellations.memory());
+    }
+
+    /// Whether none of these messages can be delivered any more.
+    pub(crate) fn has_finished(&self, Range { start, end }: Range<u64>) -> bool {
+        let is_pending = self.pending.range(Offset(start)..Offset(end)).next().is_some();
+        let is_in_backlog = self.backlog.index().from(start).next().is_some_and(|entry| entry.offset < end);
+        end <= self.next.0 && !is_pending && !is_in_backlog
+    }
+
+    /// No message from this offset on was delivered, and all before it were. Those below `kept_below` stay pending.
+    pub(crate) fn move_to(&mut self, next: Offset, kept_below: Offset) {
+        while let Some(offset) = self.pending.keys().next_back().copied().filter(|last| *last >= kept_below) {
+            self.finish(offset);
+        }
+        assert!(self.pending.range(next..).next().is_none(), "no message is both pending and new (P15)");
+        self.backlog.clear();
+        self.next = next;
+    }
+
+    /// These messages are no longer in the log. Removes them from the queue too, and returns those that were removed,
+    /// including messages that were never delivered. Those that a consumer has, or that another operation reads, stay.
+    pub(crate) fn gone(&mut self, offsets: Range<Offset>, operation: OperationId) -> Vec<OffsetRun> {
+        let is_lost = |pending: &Pending| match &pending.state {
+            LeaseState::Reading { by, .. } => *by == operation,
+            LeaseState::Ready { .. } => true,
+            LeaseState::Leased { .. } | LeaseState::Dying(_) => false,
+        };
+        let lost = self.pending.range(offsets.clone()).filter(|(_, pending)| is_lost(pending));
+        let lost: Vec<u64> = lost.map(|(offset, _)| offset.0).collect();
+        lost.iter().for_each(|offset| self.finish(Offset(*offset)));
+        let mut gone = journal::runs(lost);
+        if offsets.contains(&self.next) {
+            gone.extend(self.skip_to(offsets.end));
+        }
+        gone
+    }
+
+    /// The offsets from `next` up to `end` have no messages. Returns them.
+    pub(crate) fn skip_to(&mut self, end: Offset) -> Vec<OffsetRun> {
+        let mut runs = Vec::new();
+        // There can be very many, so use as few runs as possible.
+        while self.next < end {
+            let count = u32::try_from(end.above(self.next)).unwrap_or(u32::MAX);
+            runs.push((self.next.0, count));
+            self.next = self.next + u64::from(count);
+        }
+        runs
+    }
+
+    /// The message is confirmed, or no longer in the log. It is never delivered again.
+    pub(crate) fn finish(&mut self, offset: Offset) {
+        self.finish_by(offset, None);
+    }
+
+    /// The same. `record`: the message's key goes on only when this record of the journal is forced.
+    #[inline]
+    pub(crate) fn finish_by(&mut self, offset: Offset, record: Option<Offset>) -> Option<LastRun> {
+        self.backlog.finish(offset, record);
+        self.error_bytes -= self.errors.remove(&offset.0).map_or(0, |error| error_bytes(&error));
+        self.damaged.remove(&offset);
+        let Pending { deliveries, state, .. } = self.remove(offset)?;
+        if deliveries >= FAILING_DELIVERIES {
+            self.failing.remove(&offset);
+        }
+        let began = state.delivery().filter(|delivery| !delivery.spans_restart).map(|delivery| delivery.at);
+        let consumer = if let LeaseState::Leased { consumer, .. } = state { Some(consumer) } else { None };
+        Some(LastRun { deliveries, consumer, began })
+    }
+
+    /// As [`PendingMessage::due_ms`]. `None`: the message is not pending.
+    pub(crate) fn stored_due_ms(&self, offset: Offset, now: Now) -> Option<i64> {
+        Some(self.pending.get(&offset)?.stored_due_ms(now))
+    }
+
+    /// It also holds for the messages that consumers have already.
+    pub(crate) fn set_timeout(&mut self, timeout_ms: Option<u64>) {
+        if core::mem::replace(&mut self.timeout_ms, timeout_ms) != timeout_ms {
+            let end_of = |offset| self.pending[&offset].state.end(timeout_ms).expect("it has a lease");
+            self.lease_ends = self.lease_ends.iter().map(|&(_, offset)| (end_of(offset), offset)).collect();
+        }
+    }
+
+    /// Call this before a consumer finishes a message.
+    #[inline]
+    pub(crate) fn note_run_time(&mut self, offset: Offset, now: Instant) {
+        if let Some(delivery) = self.pending.get(&offset).and_then(|pending| pending.state.delivery()) {
+            self.run_times.add_run_time(now.ms_since(delivery.at));
+        }
+    }
+
+    /// What the backlog, the errors and the cancellations take in the journal, roughly.
+    pub(crate) fn pages_bytes(&self) -> u64 {
+        self.backlog.index().len() * ENTRY_BYTES + self.error_bytes + self.cancellations.stored_bytes()
+    }
+
+    /// Whether each index has exactly the pending messages in its state.
+    fn are_indexes_exact(&self) -> bool {
+        let mut leased = 0;
+        for (offset, Pending { state, .. }) in &self.pending {
+            let is_indexed = match state {
+                LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
+                    self.owned.get(consumer).is_some_and(|owned| owned.contains(offset))
+                }
+                LeaseState::Ready { due } => self.ready.contains(&(*due, *offset)),
+                LeaseState::Dying(_) => self.dying.contains(offset),
+            };
+            if !is_indexed
+                || state.end(self.timeout_ms).is_some_and(|until| !self.lease_ends.contains(&(until, *offset)))
+            {
+                return false;
+            }
+            leased += usize::from(state.lease().is_some());
+        }
+        let owned: usize = self.owned.values().map(BTreeSet::len).sum();
+        leased == self.lease_ends.len() && owned + self.ready.len() + self.dying.len() == self.pending.len()
+    }
+
+    fn insert(&mut self, offset: Offset, pending: Pending) {
+        let is_new = match &pending.state {
+            LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
+                match self.owned.get_mut(consumer) {
+                    Some(owned) => owned.insert(offset),
+                    None => self.owned.insert(consumer.clone(), BTreeSet::from([offset])).is_none(),
+                }
+            }
+            LeaseState::Ready { due } => self.ready.insert((*due, offset)),
+            LeaseState::Dying(_) => self.dying.insert(offset),
+        };
+        debug_assert!(is_new, "a message that is not pending is in no index");
+        if let Some(until) = pending.state.end(self.timeout_ms) {
+            self.lease_ends.insert((until, offset));
+        }
+        let before = self.pending.insert(offset, pending);
+        assert!(before.is_none() && offset < self.next, "a message has one state");
+        self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
+    }
+
+    fn remove(&mut self, offset: Offset) -> Option<Pending> {
+        let pending = self.pending.remove(&offset)?;
+        self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
+        match &pending.state {
+            LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
+                let owned = self.owned.get_mut(consumer).expect("the sets say what the map says");
+                owned.remove(&offset) && owned.is_empty() && self.owned.remove(consumer).is_some()
+            }
+            LeaseState::Ready { due } => self.ready.remove(&(*due, offset)),
+            LeaseState::Dying(_) => self.dying.remove(&offset),
+        };
+        if let Some(until) = pending.state.end(self.timeout_ms) {
+            let had_lease = self.lease_ends.remove(&(until, offset));
+            debug_assert!(had_lease, "every lease can expire (P15)");
+        }
+        Some(pending)
+    }
+}
+
+#[cfg(test)]
+mod tests;
