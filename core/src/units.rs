@@ -1,13 +1,19 @@
 //! Offsets and times as types of their own, so that neither is taken for the other, or for a count.
 
 use core::fmt;
-use core::ops::{Add, Sub};
+use core::ops::{Add, Range, Sub};
 
 /// The place of a message in a log, or an exclusive end of such places.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(crate) struct Offset(pub(crate) u64);
 
 impl Offset {
+    /// The offsets of a range that a codec or the log has given as numbers.
+    #[inline]
+    pub(crate) fn range(numbers: Range<u64>) -> Range<Offset> {
+        Offset(numbers.start)..Offset(numbers.end)
+    }
+
     /// How many offsets lie from `begin` up to this one. 0 if `begin` is higher.
     pub(crate) fn above(self, begin: Offset) -> u64 {
         self.0.saturating_sub(begin.0)

@@ -17,6 +17,7 @@ use crate::format::frame::{self, Kind, Salt};
 use crate::format::layout;
 use crate::format::record_batch::flag;
 use crate::operation::LastBatchId;
+use crate::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;
 
@@ -62,7 +63,7 @@ pub(crate) enum Admission {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum JournalAppend {
     /// It got this offset.
-    At(u64),
+    At(Offset),
     /// It must wait for a roll, for reserved space, or for a write.
     Later,
     /// The disk is full.
@@ -121,7 +122,7 @@ impl LogHandle {
     pub(crate) fn append(&self, operation: &[u8]) -> JournalAppend {
         let log = &mut *self.borrow_mut();
         match log.make_room_for_operation((frame::OVERHEAD_BYTES + operation.len()) as u64) {
-            None => JournalAppend::At(log.put_value(Kind::QueueOperation, operation)),
+            None => JournalAppend::At(Offset(log.put_value(Kind::QueueOperation, operation))),
             Some(Admission::Refused(_)) => JournalAppend::Full,
             Some(_) => JournalAppend::Later,
         }

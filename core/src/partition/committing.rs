@@ -69,10 +69,11 @@ impl Partition {
         cx: &mut Context,
         op: &Operation,
         group: &str,
-        offsets: (&[u64], bool),
+        (offsets, any): (&[u64], bool),
         confirmed: &mut OrderedSet<(LogKey, Offset)>,
     ) -> CheckResult<Confirmation> {
-        self.queue(&folder(group))?.0.check_part(cx, op, offsets, confirmed)
+        let offsets = offsets.iter().copied().map(Offset).collect();
+        self.queue(&folder(group))?.0.check_part(cx, op, (offsets, any), confirmed)
     }
 
     /// Returns how many messages are confirmed. There must be room in the journal.

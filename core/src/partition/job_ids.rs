@@ -7,7 +7,6 @@
 //! Only the journals say that an id is free, and they forget a cancellation when its job is removed. So the log
 //! rewrites its `producers` file before that, and a start frees the ids again.
 
-use super::queue::Queue;
 use super::{Partition, Partitions};
 use crate::api::Publish;
 use crate::budget::meter;
@@ -107,7 +106,7 @@ impl Partition {
     /// CANCEL. Notes the ids that it may free.
     pub(super) fn cancel(&mut self, cx: &mut Context, op: &Operation, queue: &str, jobs: &[u64]) -> HandlerResult {
         let (queue, topic) = self.queue(queue)?;
-        let outcome = queue.cancel(cx, topic, op, jobs)?;
+        let outcome = queue.cancel(cx, topic, op, jobs.iter().copied().map(Offset).collect())?;
         if !matches!(outcome, Outcome::Pending) {
             return Ok(outcome);
         }
@@ -139,7 +138,7 @@ impl Partition {
     }
 
     fn free_all_cancelled_ids(&self) {
-        for cancelled in self.queues.by_name().flat_map(Queue::cancelled) {
+        for cancelled in self.queues.by_name().flat_map(|queue| queue.cancellations().ranges()) {
             for (id, jobs) in self.log().text_ids_within(cancelled) {
                 self.free_if_cancelled(id, jobs);
             }
@@ -153,7 +152,7 @@ impl Partition {
     fn free_if_cancelled(&self, id: Id, jobs: Range<u64>) {
         let mut owners = self.queues.by_name().filter(|queue| queue.toml().begins < jobs.end).peekable();
         if owners.peek().is_some()
-            && owners.all(|queue| queue.has_withdrawn(jobs.clone()))
+            && owners.all(|queue| queue.has_withdrawn(Offset::range(jobs.clone())))
             && self.missing_queues.is_empty()
             && self.unforced_cancellation(id).is_none()
         {
@@ -174,7 +173,7 @@ impl Partition {
     fn test_for_unfinished(&self) -> impl Fn(Range<u64>) -> bool {
         let start = self.log().start().0;
         move |jobs| {
-            let is_owed = || self.queues.by_name().any(|queue| !queue.has_finished(jobs.clone()));
+            let is_owed = || self.queues.by_name().any(|queue| !queue.has_finished(Offset::range(jobs.clone())));
             jobs.end > start && (!self.missing_queues.is_empty() || is_owed())
         }
     }

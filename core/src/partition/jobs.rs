@@ -72,7 +72,7 @@ impl Partition {
             }
             JobsCommand::NoteRetried { queue, jobs } => {
                 let (queue, topic) = self.queue(&names::folder(queue))?;
-                Ok(queue.mark_retried(cx, topic, op, jobs)?)
+                Ok(queue.mark_retried(cx, topic, op, jobs.iter().copied().map(Offset))?)
             }
         }
     }

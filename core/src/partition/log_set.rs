@@ -68,7 +68,7 @@ impl LogSet {
         self.members.sort_by_cached_key(|member| !member.id.as_ref().is_ok_and(has_queue));
     }
 
-    /// The outcome of a RESERVE whose worker has to finish its jobs first (`queue/throttle.rs`).
+    /// The outcome of a RESERVE whose worker has to finish its jobs first (`queue/lone_jobs.rs`).
     pub(crate) fn pause_for_lone_job(
         &self,
         cx: &Context,

@@ -16,7 +16,7 @@ use crate::format::queue_state::QueueState;
 use crate::format::topic_file::TopicToml;
 use crate::io::{LogKey, StorageError, TaskId, TaskOwner};
 use crate::log::create::{self, new_log_id};
-use crate::log::{Driver, LogHandle, LogParts, LogProgress, read};
+use crate::log::{Driver, LogHandle, LogParts, read};
 use crate::operation::{Operation, Outcome, WakeCondition};
 use crate::ordered::OrderedMap;
 use crate::queue_settings::QueueSettings;
@@ -163,8 +163,8 @@ impl Queues {
         let (key, name) = (cx.new_log_key(Some(topic.id())), String::from(names::folder(&full_name)));
         let maker = self.creating.remove(&name).unwrap_or_default();
         assert!(self.names.insert(name.clone(), key).is_none(), "a name has one queue");
-        let queue = Queue::new(cx, full_name, maker, Driver::new(cx, key, log), stored);
-        self.by_key.entry(key).or_insert(queue).advance(cx, topic);
+        let driver = Driver::new(cx, key, log);
+        self.by_key.insert(key, Queue::start(cx, topic, full_name, maker, driver, stored));
         cx.recount_soon(topic.id());
     }
 
@@ -322,9 +322,7 @@ impl Queues {
 /// Lets a queue finish its work. The consumers that wait get an error: to run their RESERVE again would create the queue
 /// again.
 fn retire(cx: &mut Context, topic: &mut PartitionState, queue: &mut Queue, gone: &RequestError) {
-    queue.log().retire(cx);
-    queue.update_limiter(cx, topic);
-    queue.progress(cx, topic, LogProgress::ROOM);
+    queue.retire(cx, topic);
     topic.refuse(cx, &WakeCondition::Message(queue.key()), gone);
     topic.refuse(cx, &WakeCondition::Reads(queue.key()), gone);
 }

@@ -129,19 +129,19 @@ impl Partition {
             }
             QueueCommand::Reserve { max, wait_ms, lease_ms, meta, shares_reply, .. } => {
                 let (queue, topic) = self.queue(group)?;
-                let lease_ms = queue.lease_ms_for(cx, op, lease_ms);
+                let lease_ms = queue.settings().lease_ms_for(cx, op, lease_ms);
                 let request = ReserveRequest { max, wait_ms, lease_ms, meta, shares_reply, share_bytes_max: None };
                 queue.reserve(cx, topic, op, request, reserved)
             }
             QueueCommand::Claim { ref claim, lease_ms, meta, shares_reply } => {
                 let (queue, topic) = self.queue(group)?;
-                let until = cx.now().after_ms(queue.lease_ms_for(cx, op, Some(lease_ms)));
+                let until = cx.now().after_ms(queue.settings().lease_ms_for(cx, op, Some(lease_ms)));
                 let request = ClaimRequest { claim: claim.clone(), until, meta, shares_reply };
                 queue.claim(cx, topic, op, request, reserved)
             }
             QueueCommand::Reassign { ref claim, lease_ms } => {
                 let (queue, topic) = self.queue(group)?;
-                let lease_ms = queue.lease_ms_for(cx, op, Some(lease_ms));
+                let lease_ms = queue.settings().lease_ms_for(cx, op, Some(lease_ms));
                 Ok(queue.reassign(cx, topic, op, (claim, lease_ms)))
             }
             QueueCommand::Confirm { ref offsets, any, level } => {
@@ -150,7 +150,7 @@ impl Partition {
             }
             QueueCommand::Extend { offset, lease_ms } => {
                 let (queue, topic) = self.queue(group)?;
-                queue.extend(cx, topic, op, Offset(offset), queue.lease_ms(cx, lease_ms))
+                queue.extend(cx, topic, op, Offset(offset), queue.settings().lease_ms(cx, lease_ms))
             }
             QueueCommand::Cancel { ref offsets } => self.cancel(cx, op, group, offsets),
             QueueCommand::Reject { offset, ref error } => {
@@ -182,8 +182,8 @@ impl Partition {
                 if let Some(result) = topic.await_known_end(cx, queue.next().max(Offset(from))) {
                     return result;
                 }
-                let (listed, unseen) = queue.waiting(cx, topic, kind, (from, max));
-                Ok(self.reads.list_waiting(cx, &self.topic, op, listed, unseen, max))
+                let (listed, unseen) = queue.waiting(cx, topic, kind, (Offset(from), max));
+                Ok(self.reads.list_waiting(cx, &self.topic, op, listed, unseen.start.0..unseen.end.0, max))
             }
             QueueCommand::Pending { from, max, idle_ms, ref consumer } => {
                 let of = consumer.as_ref().map(|name| Consumer::Named(op.caller.full_name(name)));

@@ -203,7 +203,7 @@ impl Partition {
     /// The number of the last delivery in rotation that this log has made to a group or work queue.
     fn last_turn(&mut self, group: &str) -> Option<&mut u64> {
         match self.queues.named(group) {
-            Some(queue) => Some(&mut queue.last_turn),
+            Some(queue) => Some(queue.last_turn()),
             None => self.groups.last_turn(group),
         }
     }

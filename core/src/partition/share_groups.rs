@@ -16,7 +16,7 @@ impl Partition {
 
     /// `None`: it has no such queue.
     pub(crate) fn lease_ms_of(&mut self, cx: &Context, queue: &str) -> Option<u64> {
-        Some(self.queues.named(queue)?.lease_ms(cx, None))
+        Some(self.queues.named(queue)?.settings().lease_ms(cx, None))
     }
 
     /// Fails if the queue has nothing to deliver because its jobs wait for a damaged one.
@@ -48,7 +48,7 @@ impl Partition {
         AcquireLimits { records, bytes, wait_ms }: AcquireLimits,
     ) -> Option<(LogKey, Outcome)> {
         let queue = self.queues.named(queue)?;
-        let lease_ms = queue.lease_ms(cx, None);
+        let lease_ms = queue.settings().lease_ms(cx, None);
         let request = ReserveRequest {
             max: records,
             wait_ms,

@@ -70,7 +70,7 @@ impl Partitions {
                     "compaction would never remove their old values; export it and import into a new topic",
                 );
             }
-            for queue in partition.queues.by_name().filter(|queue| queue.is_ordered()) {
+            for queue in partition.queues.by_name().filter(|queue| queue.settings().is_ordered()) {
                 let jobs = queue.status(cx, &partition.topic);
                 // A queue does not count jobs that are not durable yet, or wait for a transaction.
                 if jobs.ready + jobs.pending + jobs.scheduled + jobs.blocked > 0 || log.decided_end() < log.next() {
@@ -93,7 +93,9 @@ impl Partitions {
 impl Partition {
     /// Whether none of its settings, pauses and work queues is being changed.
     pub(crate) fn has_stable_template(&self) -> bool {
-        self.alterations.are_settled() && !self.queues.is_creating() && !self.queues.all().any(|it| it.is_configuring())
+        self.alterations.are_settled()
+            && !self.queues.is_creating()
+            && !self.queues.all().any(|it| it.settings().is_storing())
     }
 
     /// The wait for a request that the new partitions of a growing topic would miss.

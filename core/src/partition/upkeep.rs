@@ -89,6 +89,7 @@ impl Partition {
         let next = self.queues.by_name().map(|queue| queue.unconfirmed(&mut live)).min()?;
         live.sort_unstable();
         live.dedup();
+        let live: Vec<u64> = live.into_iter().map(|offset| offset.0).collect();
         let offsets = self.log().worth_packing(&live, next.0, below_percent)?;
         let journals = self.queues.by_name().map(|queue| (queue.key(), queue.log().next())).collect();
         let base = Offset(offsets.start);

@@ -10,9 +10,8 @@ use crate::api::{AcknowledgeType, Acknowledgement, Level, Reply};
 use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
-use crate::format::journal::{Reason, encode_dying};
 use crate::format::layout;
-use crate::format::queue_state::Extension;
+use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
 use crate::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt};
 use crate::partition::topic::PartitionState;
@@ -22,8 +21,6 @@ use alloc::vec::Vec;
 
 /// The error of the dead letter.
 const REJECTED: &str = "rejected by a share consumer";
-/// The most errors in one record.
-const NOTES_MAX: usize = 1024;
 /// A queue with neither a retry delay nor a limit waits so long after a job's fifth delivery, and after each later one.
 const DELIVERIES_WITHOUT_DELAY: u32 = 5;
 const FALLBACK_DELAY_MS: u64 = 1_000;
@@ -41,7 +38,7 @@ impl Queue {
         let consumer = op.caller.consumer();
         for Acknowledgement { offsets, .. } in acknowledgements.iter().filter(|it| it.verdict != AcknowledgeType::Renew)
         {
-            self.leases.overdue.count_answers(&consumer, offsets.end - offsets.start);
+            self.ledger.leases_mut().overdue_mut().count_answers(&consumer, offsets.end - offsets.start);
         }
         let [mut accepted, mut released, mut rejected, mut renewed] = [const { Vec::new() }; 4];
         for Acknowledgement { offsets, verdict } in acknowledgements {
@@ -54,7 +51,7 @@ impl Queue {
                 AcknowledgeType::Renew => &mut renewed,
             };
             for offset in offsets.clone().map(Offset) {
-                if self.leases.holder(offset) != Some(&consumer) {
+                if self.leases().holder(offset) != Some(&consumer) {
                     let message = format!(
                         "this member does not have offset {offset}; its lock may have expired; nothing in this \
                          partition was acknowledged"
@@ -65,58 +62,46 @@ impl Queue {
             }
             cx.io.spend((offsets.end - offsets.start) * meter::ENTRY);
         }
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
+        if let Some(wait) = self.ledger.flush_or_wait(cx) {
             return Ok(Some(wait));
         }
         if !accepted.is_empty() {
-            let Some(at) = self.append_confirmation(cx, &accepted, None)? else {
-                return Ok(Some(self.journal.wait_for_room(cx)));
-            };
-            self.finish(cx, topic, &accepted, at);
+            match self.ledger.append_confirmation(cx, &accepted) {
+                JournalAppend::At(at) => self.finish(cx, topic, &accepted, at),
+                JournalAppend::Later => return Ok(Some(self.ledger.wait_for_room(cx))),
+                JournalAppend::Full => return Err(self.no_room()),
+            }
         }
-        self.reject(&rejected);
+        self.ledger.reject_all(&rejected, REJECTED);
         for offset in released {
-            let delay_ms = self.release_delay_ms(cx, topic, self.leases.deliveries(offset));
-            self.give_back_for(cx, topic, offset, delay_ms);
+            let delay_ms = self.release_delay_ms(cx, topic, self.leases().deliveries(offset));
+            self.ledger.give_back(cx, offset, delay_ms, self.settings.deliveries_max(topic));
         }
-        let lease_ms = self.lease_ms(cx, None);
+        let lease_ms = self.settings.lease_ms(cx, None);
         for offset in renewed {
-            self.leases.extend(offset, cx.now(), lease_ms);
+            self.ledger.leases_mut().extend(offset, cx.now(), lease_ms);
         }
-        self.journal.flush(cx, &self.leases);
+        self.ledger.flush(cx);
         self.advance(cx, topic);
         Ok((accepted.is_empty() && rejected.is_empty()).then(|| Outcome::Done(Reply::Done)))
     }
 
     /// Other workers choose a delay if the queue has none. Kafka's clients can't, and would spin on a job that fails.
     fn release_delay_ms(&self, cx: &Context, topic: &PartitionState, deliveries: u32) -> u64 {
-        match self.leases.backoff.delay_ms(deliveries) {
-            0 if deliveries >= DELIVERIES_WITHOUT_DELAY && self.deliveries_max(topic).is_none() => {
+        match self.leases().backoff().delay_ms(deliveries) {
+            0 if deliveries >= DELIVERIES_WITHOUT_DELAY && self.settings.deliveries_max(topic).is_none() => {
                 FALLBACK_DELAY_MS.min(cx.config.delay_ms_max)
             }
             delay_ms => delay_ms,
         }
     }
 
-    /// Dead letters are moved a few at a time, but the reply needs all of them recorded.
-    fn reject(&mut self, offsets: &[Offset]) {
-        for offsets in offsets.chunks(NOTES_MAX) {
-            let errors = offsets.iter().map(|offset| (offset.0, REJECTED)).collect();
-            self.journal.push_errors(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode());
-            for &offset in offsets {
-                self.leases.set_error(offset, REJECTED);
-                let dying = self.leases.give_up(offset, Reason::Aborted);
-                self.journal.push(encode_dying(offset.0, dying), None);
-            }
-        }
-    }
-
     /// Answers with a [`Reply::Confirmed`] when all that has taken effect is forced, and with copies replicated.
     pub(in crate::partition) fn await_force(&mut self, cx: &mut Context, op: &Operation) -> HandlerResult {
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
+        if let Some(wait) = self.ledger.flush_or_wait(cx) {
             return Ok(wait);
         }
-        if self.journal.is_behind() {
+        if self.ledger.journal().is_behind() {
             let message = format!("no room in the journal of work queue {}; the jobs may come again", self.name);
             return Err(RequestError::new(Code::DiskFull, message));
         }
@@ -129,7 +114,7 @@ impl Queue {
         Ok(Outcome::Pending)
     }
 
-    /// The same for the journal up to and including the record `at`, which is not durable yet.
+    /// Answers when the journal is forced, and with copies replicated, up to and including the record `at`.
     pub(super) fn answer_when_safe(&self, cx: &mut Context, op: &Operation, at: Offset) {
         let answer = if cx.awaits_copies() && !op.is_held_change {
             PendingReply::Confirmed { count: 0, named: Some(Level::Replicated) }
@@ -143,7 +128,8 @@ impl Queue {
 
     /// The session of a member has ended.
     pub(in crate::partition) fn release_all(&mut self, cx: &mut Context, topic: &PartitionState, consumer: &Consumer) {
-        self.leases.give_back_all(consumer, cx.now(), self.deliveries_max(topic).filter(|_| cx.is_serving()));
+        let deliveries_max = self.settings.deliveries_max(topic).filter(|_| cx.is_serving());
+        self.ledger.leases_mut().give_back_all(consumer, cx.now(), deliveries_max);
         if let Consumer::Named(name) = consumer {
             self.members.forget(name);
         }

@@ -5,7 +5,7 @@
 //! | scheduled | waiting for its time. It does not hold back its key |
 //! | blocked | due, and behind another message of its key |
 //! | ready | next, when a consumer asks |
-//! | taken | pending in [`LeaseTable`](super::ledger::lease_table::LeaseTable). It is still here only if it holds back a key |
+//! | taken | pending in [`LeaseTable`](super::ledger::LeaseTable). It is still here only if it holds back a key |
 
 use crate::api::WaitingState;
 use crate::budget::account::{Account, Reservation};
@@ -21,6 +21,8 @@ const BLOCKED_BYTES: u64 = 16;
 const KEY_BYTES: u64 = 128;
 
 /// The messages that a work queue has read and not delivered yet, in the order of delivery.
+///
+/// Invariant: each entry of the index is either scheduled, blocked, ready or taken.
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
     index: BacklogIndex,
@@ -35,7 +37,7 @@ pub(super) struct Backlog {
 }
 
 /// How many messages wait in each state.
-pub(super) struct Counts {
+pub(super) struct BacklogCounts {
     pub(super) scheduled: u64,
     pub(super) blocked: u64,
     pub(super) ready: u64,
@@ -88,12 +90,15 @@ impl Backlog {
     }
 
     /// Leaves out the messages below the log's start. They stay only to be reported as a gap.
-    pub(super) fn counts(&self, io: &Io, start: Offset) -> Counts {
+    pub(super) fn counts(&self, io: &Io, start: Offset) -> BacklogCounts {
         let now_ms = io.now().wall_ms;
         let due = self.index.due(now_ms);
         io.spend(due * meter::ENTRY);
-        let mut counts =
-            Counts { scheduled: self.index.scheduled() - due, blocked: self.blocked(), ready: self.ready() + due };
+        let mut counts = BacklogCounts {
+            scheduled: self.index.scheduled() - due,
+            blocked: self.blocked(),
+            ready: self.ready() + due,
+        };
         for removed in self.index.from(0).take_while(|entry| entry.offset < start.0) {
             io.spend(meter::ENTRY);
             match self.state(&removed, now_ms) {
@@ -206,6 +211,7 @@ impl Backlog {
     }
 
     fn count_memory(&mut self) {
+        debug_assert!(self.index.scheduled() + self.taken + self.ready() <= self.index.len(), "an entry has one state");
         let lines = self.keys.len() as u64 * KEY_BYTES + self.blocked() * BLOCKED_BYTES;
         self.memory.set(self.index.memory() + self.ready() * READY_BYTES + lines);
     }

@@ -13,16 +13,16 @@
 //! Crash story: *the letter that was lost*. If the broker confirmed the message first, and then the power failed, the
 //! message would be neither in the queue nor among the dead letters.
 
-use super::ledger::journal::Journal;
-use super::ledger::lease_table::LeaseTable;
+use super::ledger::Ledger;
+use super::name::QueueName;
 use crate::api::{Body, Content, Level, Publish};
 use crate::context::Context;
 use crate::context::notice::{DeadLetter, Notice};
 use crate::context::tasks::Tasks;
 use crate::error::{Code, RequestError};
-use crate::format::journal::{encode_dying, letters_producer};
+use crate::format::journal::letters_producer;
 use crate::format::{job, layout, names};
-use crate::io::{TaskId, TaskOwner};
+use crate::io::{LogKey, TaskId, TaskOwner};
 use crate::log::admit::JournalAppend;
 use crate::log::read::{self, StoredMessage};
 use crate::ordered::OrderedMap;
@@ -38,6 +38,8 @@ const MOVES_MAX: u64 = 16;
 const RETRY_MS: u64 = 1_000;
 
 /// The messages of one queue that are on their way to the dead-letter topic.
+///
+/// Invariant: each of them is dying in the lease table, until its move ends with its confirmation.
 pub(super) struct DeadLetterMoves {
     moves: OrderedMap<Offset, DeadLetterStep>,
     /// When to read the damaged ones again.
@@ -58,12 +60,12 @@ enum DeadLetterStep {
 }
 
 impl DeadLetterMoves {
-    pub(super) fn new(journal: &Journal) -> DeadLetterMoves {
+    pub(super) fn new(queue: LogKey) -> DeadLetterMoves {
         DeadLetterMoves {
             moves: OrderedMap::new(),
             retry: None,
             confirmed_below: Some(Offset(0)),
-            tasks: Tasks::new(TaskOwner::Log(journal.log().key())),
+            tasks: Tasks::new(TaskOwner::Log(queue)),
         }
     }
 
@@ -76,24 +78,24 @@ impl DeadLetterMoves {
     }
 
     /// Moves every dying message as far as possible now.
-    pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState, leases: &LeaseTable, journal: &Journal) {
+    pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState, ledger: &Ledger) {
         if !cx.is_serving() {
             return;
         }
-        for (offset, dying) in leases.dying() {
+        for (offset, dying) in ledger.leases().dying() {
             if self.moves.len() as u64 >= cx.io.scaled(MOVES_MAX) {
                 break;
             }
             if !self.moves.contains_key(&offset) {
                 // If the journal has no space now, this is tried again when it has.
-                let JournalAppend::At(at) = journal.append(cx, &encode_dying(offset.0, dying)) else { break };
-                journal.log().want_durable(cx, Offset(at));
-                self.moves.insert(offset, DeadLetterStep::Recorded(Offset(at)));
+                let JournalAppend::At(at) = ledger.append_dying(cx, offset, dying) else { break };
+                ledger.log().want_durable(cx, at);
+                self.moves.insert(offset, DeadLetterStep::Recorded(at));
             }
         }
         let retries = self.retry.take_if(|at| *at <= cx.now()).is_some();
         for (&offset, state) in &mut self.moves {
-            if matches!(*state, DeadLetterStep::Recorded(at) if at < journal.log().durable())
+            if matches!(*state, DeadLetterStep::Recorded(at) if at < ledger.log().durable())
                 || (retries && *state == DeadLetterStep::Damaged)
             {
                 *state = DeadLetterStep::Reading;
@@ -105,27 +107,28 @@ impl DeadLetterMoves {
         }
     }
 
-    /// Continues a task, if it is this one's. Returns whether it has ended. `group` is the name of the queue.
+    /// Continues a task, if it is this one's. Returns whether it has ended.
     pub(super) fn resume(
         &mut self,
         cx: &mut Context,
-        (topic, group): (&PartitionState, &str),
-        (leases, journal): (&mut LeaseTable, &mut Journal),
+        topic: &PartitionState,
+        name: &QueueName,
+        ledger: &mut Ledger,
         task: TaskId,
     ) -> bool {
         let Some((offset, read)) = self.tasks.resume(task) else { return false };
         match read {
             Ok(Some(stored)) => {
                 self.moves.insert(offset, DeadLetterStep::Publishing);
-                let publish = letter(topic.full_name(), group, leases, journal, offset, stored);
-                cx.notify(Notice::DeadLetter(Box::new(DeadLetter { queue: journal.log().key(), offset, publish })));
+                let publish = letter(topic.full_name(), name.escaped(), ledger, offset, stored);
+                cx.notify(Notice::DeadLetter(Box::new(DeadLetter { queue: ledger.log().key(), offset, publish })));
             }
             // Retention has removed the message.
-            Ok(None) => self.finish(cx, leases, journal, offset),
+            Ok(None) => self.finish(cx, ledger, offset),
             Err(error) => {
                 self.moves.insert(offset, DeadLetterStep::Damaged);
                 self.retry.get_or_insert(cx.now().after_ms(RETRY_MS));
-                if error.is(Code::Corrupt) && leases.mark_damaged(offset) {
+                if error.is(Code::Corrupt) && ledger.leases_mut().mark_damaged(offset) {
                     report_damage(cx, &error);
                 }
             }
@@ -134,63 +137,57 @@ impl DeadLetterMoves {
     }
 
     /// The message is durable in the dead-letter topic, or is gone: confirms it in the work queue.
-    pub(super) fn finish(&mut self, cx: &mut Context, leases: &mut LeaseTable, journal: &mut Journal, offset: Offset) {
+    pub(super) fn finish(&mut self, cx: &mut Context, ledger: &mut Ledger, offset: Offset) {
         assert!(self.moves.remove(&offset).is_some(), "a dead letter is confirmed once");
-        leases.finish(offset);
-        journal.push_confirm(&[(offset.0, 1)], leases.floor());
-        journal.flush(cx, leases);
+        debug_assert!(ledger.leases().is_dying(offset), "a message is dying until its move ends (P16)");
+        ledger.discard(cx, &[offset]);
         self.confirmed_below = None;
     }
 
     /// Has the confirmations of step 3 forced. Returns false if there is nothing to begin now.
-    pub(super) fn force_confirmations(&mut self, cx: &mut Context, journal: &Journal) -> bool {
-        if self.confirmed_below.is_some() || journal.is_behind() {
+    pub(super) fn force_confirmations(&mut self, cx: &mut Context, ledger: &Ledger) -> bool {
+        if self.confirmed_below.is_some() || ledger.journal().is_behind() {
             return false;
         }
-        let end = journal.log().next();
-        journal.log().want_durable(cx, Offset(end.0 - 1));
+        let end = ledger.log().next();
+        ledger.log().want_durable(cx, end - 1);
         self.confirmed_below = Some(end);
         true
     }
 
-    /// They don't count while the journal has no room, because a deletion must work on a full disk (P11).
-    pub(super) fn has_unforced_confirmations(&self, journal: &Journal) -> bool {
-        journal.log().has_space() && self.confirmed_below.is_none_or(|end| journal.log().durable() < end)
+    /// Whether confirmations of step 3 are not forced yet. They don't count while the journal has no room, because a
+    /// deletion must work on a full disk (P11).
+    pub(super) fn has_unforced_confirmations(&self, ledger: &Ledger) -> bool {
+        ledger.log().has_space() && self.confirmed_below.is_none_or(|end| ledger.log().durable() < end)
     }
 }
 
-/// The producer id of the dead letters of the queue with this journal.
-pub(super) fn producer(journal: &Journal) -> u64 {
-    letters_producer(&journal.log().id())
+/// The producer id of the dead letters of the queue with this ledger.
+pub(super) fn producer(ledger: &Ledger) -> u64 {
+    letters_producer(&ledger.log().id())
 }
 
 /// Builds the dead letter: the message with headers that say where it comes from, how often it was delivered, and what
 /// happened after its last delivery.
-fn letter(
-    topic: &str,
-    group: &str,
-    leases: &LeaseTable,
-    journal: &Journal,
-    offset: Offset,
-    stored: StoredMessage,
-) -> Publish {
-    let (_, dying) = leases.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
+fn letter(topic: &str, group: &str, ledger: &Ledger, offset: Offset, stored: StoredMessage) -> Publish {
+    let (_, dying) =
+        ledger.leases().dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
     let StoredMessage { timestamp_ms, mut attributes, mut nulls, id_text, value } = stored;
     attributes.forget_fate(&mut nulls);
     let headers: [(&str, String); 6] = [
         ("topic", names::unescape(topic).into()),
         ("group", names::unescape(group).into()),
         ("offset", offset.to_string()),
-        ("deliveries", leases.deliveries(offset).to_string()),
+        ("deliveries", ledger.leases().deliveries(offset).to_string()),
         ("reason", dying.reason.as_str().to_string()),
         ("time", timestamp_ms.to_string()),
     ];
-    let error = leases.errors().get(&offset.0).map(|error| ("error", error.clone()));
+    let error = ledger.leases().error(offset).map(|error| ("error", error.into()));
     let headers = headers.into_iter().chain(error);
     attributes
         .headers
         .extend(headers.map(|(name, value)| (format!("{}{name}", job::DEAD).into_bytes(), value.into_bytes())));
-    let id = Some((producer(journal), dying.sequence));
+    let id = Some((producer(ledger), dying.sequence));
     let content = Content::with_id_text(attributes, &nulls, Body::One(value), id, id_text.as_deref());
     Publish { topic: Some(layout::dead_letters(topic).into()), level: Level::Durable, id, priority: 0, content }
 }

@@ -14,6 +14,8 @@ const JOBS_FEW: usize = 10;
 const JOB_BYTES: u64 = 2 * size_of::<DoneJob>() as u64;
 
 /// The jobs that a queue has confirmed most recently.
+///
+/// Invariant: the list has at most [`JOBS_MAX`] jobs, and its memory is counted whenever anybody else can see it.
 pub(super) struct DoneJobs {
     /// The oldest first.
     latest: VecDeque<DoneJob>,
@@ -37,18 +39,14 @@ impl DoneJobs {
         self.latest.iter().rev()
     }
 
-    /// Call [`DoneJobs::trim`] after the last one.
+    /// Adds the jobs of one confirmation. The list is trimmed once, when the result is dropped.
     #[inline]
-    pub(super) fn add(&mut self, job: DoneJob) {
-        self.count += 1;
-        if self.latest.len() == JOBS_MAX {
-            self.latest.pop_front();
-        }
-        self.latest.push_back(job);
+    pub(super) fn add_batch<'a>(&'a mut self, memory: &'a Memory) -> DoneBatch<'a> {
+        DoneBatch { list: self, memory }
     }
 
     /// Forgets the oldest jobs, if the list has outgrown its memory.
-    pub(super) fn trim(&mut self, memory: &Memory) {
+    fn trim(&mut self, memory: &Memory) {
         // A few workers share their names. Otherwise the names can have any length.
         let job_bytes = JOB_BYTES + self.latest.back().map_or(0, |job| job.worker.len() as u64);
         let job_bytes = job_bytes.max(self.memory[0].bytes() / self.latest.len().max(1) as u64);
@@ -60,6 +58,7 @@ impl DoneJobs {
             self.latest.drain(..self.latest.len() - kept);
             self.latest.shrink_to(2 * kept);
         }
+        debug_assert!(self.latest.len() <= JOBS_MAX, "the list is bounded (P13)");
         let bytes = self.latest.len() as u64 * job_bytes;
         self.memory.iter_mut().for_each(|part| part.set(bytes));
     }
@@ -68,6 +67,30 @@ impl DoneJobs {
     pub(super) fn clear(&mut self) {
         self.latest = VecDeque::new();
         self.memory.iter_mut().for_each(|part| part.set(0));
+    }
+}
+
+/// See [`DoneJobs::add_batch`].
+pub(super) struct DoneBatch<'a> {
+    list: &'a mut DoneJobs,
+    memory: &'a Memory,
+}
+
+impl DoneBatch<'_> {
+    #[inline]
+    pub(super) fn add(&mut self, job: DoneJob) {
+        self.list.count += 1;
+        if self.list.latest.len() == JOBS_MAX {
+            self.list.latest.pop_front();
+        }
+        self.list.latest.push_back(job);
+    }
+}
+
+impl Drop for DoneBatch<'_> {
+    #[inline]
+    fn drop(&mut self) {
+        self.list.trim(self.memory);
     }
 }
 
@@ -83,8 +106,13 @@ mod tests {
         for _ in 0..100 {
             let mut list = DoneJobs::new(&memory);
             for offset in 0..1500 {
-                list.add(DoneJob { offset, at_ms: 0, deliveries: 1, ran_ms: None, worker: "host:1".into() });
-                list.trim(&memory);
+                list.add_batch(&memory).add(DoneJob {
+                    offset,
+                    at_ms: 0,
+                    deliveries: 1,
+                    ran_ms: None,
+                    worker: "host:1".into(),
+                });
             }
             assert_eq!((list.count(), list.newest_first().next().map(|job| job.offset)), (1500, Some(1499)));
             lists.push(list);

@@ -1,23 +1,23 @@
-//! What can be done with a message that was delivered: CONFIRM, ABORT, REJECT, EXTEND and STEAL (P15).
+//! What can be done with a message that was delivered: CONFIRM, ABORT, RELEASE, REJECT, EXTEND, STEAL and
+//! BUSY (P15).
 //!
 //! The reply to a CONFIRM or a REJECT is sent after its record is forced.
 
 use super::Queue;
-use super::ledger::lease_table::{Backoff, LastRun, TimedOut};
+use super::ledger::{Backoff, LastRun, Ledger};
+use super::still_running::{BUSY_MS_MAX, BusyMark};
 use crate::api::{DoneJob, Level, Reply};
 use crate::budget::memory::MemoryCategory;
 use crate::context::Context;
 use crate::error::{Code, ErrorKind, RequestError};
-use crate::format::features::FrameFeatures;
 use crate::format::frame::Kind;
-use crate::format::journal::{self, OffsetRun, PendingDeadLetter, Reason};
+use crate::format::journal::Reason;
 use crate::format::layout;
-use crate::format::queue_state::Extension;
 use crate::io::LogKey;
 use crate::log::LogHandle;
 use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
-use crate::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, WakeCondition};
+use crate::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, WakeCondition};
 use crate::ordered::OrderedSet;
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
@@ -53,7 +53,7 @@ impl Queue {
         offsets.sort_unstable();
         offsets.dedup();
         if any {
-            offsets.retain(|offset| self.leases.is_unconfirmed(*offset));
+            offsets.retain(|offset| self.leases().is_unconfirmed(*offset));
             // The earlier confirmation may not be replicated yet.
             if offsets.is_empty() && cx.awaits_replication(level) {
                 cx.answer_at(level, ReplyAt::confirmed(op.id, 0));
@@ -65,7 +65,11 @@ impl Queue {
         } else {
             self.check_reserved(op, &offsets, "nothing was confirmed")?;
         }
-        let Some(at) = self.append_confirmation(cx, &offsets, None)? else { return Ok(self.journal.wait_for_room(cx)) };
+        let at = match self.ledger.append_confirmation(cx, &offsets) {
+            JournalAppend::At(at) => at,
+            JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
+            JournalAppend::Full => return Err(self.no_room()),
+        };
         let count = offsets.len() as u64;
         let answer = if level.unwrap_or(cx.default_level()).definition().needs_copies {
             PendingReply::Confirmed { count, named: level }
@@ -79,52 +83,21 @@ impl Queue {
         Ok(Outcome::Pending)
     }
 
-    /// Appends the record that confirms these messages, and returns its offset. `None`: the journal has no room yet.
-    #[inline]
-    pub(super) fn append_confirmation(
-        &mut self,
-        cx: &mut Context,
-        offsets: &[Offset],
-        mark: Option<OffsetRun>,
-    ) -> Result<Option<Offset>, RequestError> {
-        self.journal.flush(cx, &self.leases);
-        let mut runs = journal::runs(offsets.iter().map(|offset| offset.0));
-        if let Some(mark) = mark {
-            runs.push(mark);
-        }
-        let record = journal::encode_confirm(&runs);
-        match self.journal.append(cx, &record) {
-            JournalAppend::At(at) => Ok(Some(Offset(at))),
-            JournalAppend::Later => Ok(None),
-            JournalAppend::Full => Err(self.no_room()),
-        }
-    }
-
-    /// The record at the offset `at` of the journal confirms these messages.
+    /// Finishes the messages that the journal confirms at the offset `at`, and lists them as done.
     pub(super) fn finish(&mut self, cx: &mut Context, topic: &PartitionState, offsets: &[Offset], at: Offset) {
-        // One stands for all, because a consumer mostly confirms what it has got together.
-        offsets.first().into_iter().for_each(|first| self.leases.note_run_time(*first, cx.now()));
         let (now, at_ms) = (cx.now(), cx.io.now().wall_ms);
+        let mut done = self.done.add_batch(&cx.memory);
         let mut named: Option<(Option<Consumer>, Rc<str>)> = None;
-        for offset in offsets {
-            let Some(LastRun { deliveries, consumer, began }) = self.leases.finish_by(*offset, Some(at)) else {
-                continue;
-            };
+        self.ledger.confirm(offsets, at, now, |offset, LastRun { deliveries, consumer, began }| {
             named.take_if(|(before, _)| *before != consumer);
             let (_, worker) = named.get_or_insert_with(|| {
-                let worker = consumer.as_ref().map_or_else(Rc::default, |consumer| self.name_of(consumer));
+                let worker = consumer.as_ref().map_or_else(Rc::default, |consumer| self.callers.name_of(consumer));
                 (consumer, worker)
             });
             let ran_ms = began.map(|began| now.ms_since(began).try_into().unwrap_or(u32::MAX));
-            self.done.add(DoneJob { offset: offset.0, at_ms, deliveries, ran_ms, worker: worker.clone() });
-        }
-        self.done.trim(&cx.memory);
-        self.note_finished(cx, topic, at);
-    }
-
-    /// The record at the offset `at` of the journal has finished some messages.
-    pub(super) fn note_finished(&mut self, cx: &mut Context, topic: &PartitionState, at: Offset) {
-        self.journal.confirmed_below(self.leases.floor(), at);
+            done.add(DoneJob { offset: offset.0, at_ms, deliveries, ran_ms, worker: worker.clone() });
+        });
+        drop(done);
         self.wake(cx, topic);
     }
 
@@ -143,17 +116,16 @@ impl Queue {
         &mut self,
         cx: &mut Context,
         op: &Operation,
-        (named, any): (&[u64], bool),
+        (mut offsets, any): (Vec<Offset>, bool),
         confirmed: &mut OrderedSet<(LogKey, Offset)>,
     ) -> Result<Result<Confirmation, WakeCondition>, RequestError> {
-        let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
         offsets.sort_unstable();
         if !any {
             self.check_reserved(op, &offsets, "it was not confirmed")?;
         }
         offsets.dedup();
         let mut is_done =
-            |offset: Offset| !self.leases.is_unconfirmed(offset) || !confirmed.insert((self.key(), offset));
+            |offset: Offset| !self.leases().is_unconfirmed(offset) || !confirmed.insert((self.key(), offset));
         if let Some(done) = offsets.iter().find(|offset| is_done(**offset)) {
             let message = format!(
                 "message {done} is not pending in work queue {}; it is confirmed already, or was never delivered",
@@ -161,13 +133,13 @@ impl Queue {
             );
             return Err(RequestError::new(Code::NotReserved, message));
         }
-        if self.journal.flush_or_wait(cx, &self.leases).is_some() {
+        if self.ledger.flush_or_wait(cx).is_some() {
             return Ok(Err(WakeCondition::Room(self.key())));
         }
-        if self.journal.is_behind() {
+        if self.ledger.journal().is_behind() {
             return Err(self.no_room());
         }
-        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
+        let record = Ledger::encode_confirmation(&offsets);
         Ok(Ok(Confirmation { journal: self.log().clone(), record, offsets }))
     }
 
@@ -179,11 +151,11 @@ impl Queue {
         part: &Confirmation,
     ) -> u64 {
         debug_assert!(
-            part.offsets.iter().all(|offset| self.leases.is_unconfirmed(*offset)),
+            part.offsets.iter().all(|offset| self.leases().is_unconfirmed(*offset)),
             "no message is confirmed between the check of a transaction and its record (P21)"
         );
-        let at = self.log().put_value(Kind::QueueOperation, &part.record);
-        self.finish(cx, topic, &part.offsets, Offset(at));
+        let at = Offset(self.log().put_value(Kind::QueueOperation, &part.record));
+        self.finish(cx, topic, &part.offsets, at);
         part.offsets.len() as u64
     }
 
@@ -196,33 +168,32 @@ impl Queue {
         (delay_ms, error): (Option<u64>, Option<&str>),
     ) -> HandlerResult {
         self.check_may_end_lease(op, offset, "nothing was given back")?;
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
+        if let Some(wait) = self.ledger.flush_or_wait(cx) {
             return Ok(wait);
         }
-        let deliveries = self.leases.deliveries(offset);
-        let delay_ms = delay_ms.unwrap_or_else(|| match self.leases.backoff.delay_ms(deliveries) {
-            0 if deliveries >= SPIN_DELIVERIES && self.deliveries_max(topic).is_none() => {
+        let deliveries = self.leases().deliveries(offset);
+        let delay_ms = delay_ms.unwrap_or_else(|| match self.leases().backoff().delay_ms(deliveries) {
+            0 if deliveries >= SPIN_DELIVERIES && self.settings.deliveries_max(topic).is_none() => {
                 SPIN_BACKOFF.delay_ms(1 + deliveries - SPIN_DELIVERIES).min(cx.config.delay_ms_max)
             }
             delay_ms => delay_ms,
         });
         // The error of a dead letter is freed soon.
-        let is_last = self.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
+        let is_last = self.settings.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
         if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(MemoryCategory::State)) {
-            let record = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
-            // If it waited, a checkpoint could take its place. That says that the message is dying, but not why.
-            if self.journal.append(cx, &record.encode()) == JournalAppend::Later {
-                return Ok(self.journal.wait_for_room(cx));
+            match self.ledger.append_error(cx, offset, error) {
+                JournalAppend::At(_) => {}
+                // If the record waited, a checkpoint could take its place. That says that the message is dying, but not why.
+                JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
+                JournalAppend::Full => self.ledger.leases_mut().set_error(offset, error),
             }
-            self.leases.set_error(offset, error);
         }
-        self.give_back_for(cx, topic, offset, delay_ms);
+        self.ledger.give_back(cx, offset, delay_ms, self.settings.deliveries_max(topic));
         self.advance(cx, topic);
         Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
     }
 
-    /// Gives back a job that its worker could not begin, and takes back the count of that delivery. The reply waits
-    /// until both records are written. A crash between them leaves the count too high by one, as an ABORT would.
+    /// Gives back a job that its worker could not begin, and takes back the count of that delivery.
     pub(in crate::partition) fn release_job(
         &mut self,
         cx: &mut Context,
@@ -232,16 +203,11 @@ impl Queue {
         delay_ms: u64,
     ) -> HandlerResult {
         self.check_may_end_lease(op, offset, "nothing was given back")?;
-        if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
+        if let Some(wait) = self.ledger.flush_or_wait(cx) {
             return Ok(wait);
         }
-        let may_be_promoted = cx.io.enabled_features().contains(FrameFeatures::PROMOTED_JOBS);
-        self.leases.release(offset, cx.now().after_ms(delay_ms), may_be_promoted);
-        let due_ms = self.leases.stored_due_ms(offset, cx.io.now()).expect("it is pending");
         cx.outbox.push(op.id, Output::Held(Reply::Aborted { offset: offset.0 }));
-        self.journal.push(journal::encode_abort(offset.0, due_ms), None);
-        self.journal.push(journal::encode_abort(offset.0, journal::NOT_BEGUN), Some(op.id));
-        self.journal.flush(cx, &self.leases);
+        self.ledger.release(cx, offset, delay_ms, op.id);
         self.advance(cx, topic);
         Ok(Outcome::Pending)
     }
@@ -260,56 +226,26 @@ impl Queue {
             return Err(RequestError::new(Code::BadRequest, message));
         }
         self.check_may_end_lease(op, offset, "nothing was rejected")?;
-        self.journal.flush(cx, &self.leases);
+        self.ledger.flush(cx);
         // Otherwise the letter would have the error of an earlier delivery.
         let error = error.unwrap_or("rejected by its worker");
-        // A request that has waited for room comes here again. Its note would fill each new segment, for ever.
-        if self.leases.errors().get(&offset.0).is_none_or(|noted| **noted != *error) {
-            let note = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
-            match self.journal.append(cx, &note.encode()) {
-                JournalAppend::At(_) => self.leases.set_error(offset, error),
-                JournalAppend::Later => return Ok(self.journal.wait_for_room(cx)),
+        // A request that has waited for room comes here again. Its record would fill each new segment, for ever.
+        if self.leases().error(offset) != Some(error) {
+            match self.ledger.append_error(cx, offset, error) {
+                JournalAppend::At(_) => {}
+                JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
                 JournalAppend::Full => return Err(self.no_room_for("the failure", "nothing was rejected")),
             }
         }
-        let dying = PendingDeadLetter { sequence: self.leases.died() as u32, reason: Reason::Aborted };
-        match self.journal.append(cx, &journal::encode_dying(offset.0, dying)) {
+        match self.ledger.reject(cx, offset) {
             JournalAppend::At(at) => {
-                self.leases.give_up(offset, Reason::Aborted);
                 cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
-                self.log().wait(Level::Durable, Offset(at), op.id, PendingReply::Held);
+                self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
                 self.advance(cx, topic);
                 Ok(Outcome::Pending)
             }
-            JournalAppend::Later => Ok(self.journal.wait_for_room(cx)),
+            JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
             JournalAppend::Full => Err(self.no_room_for("the failure", "nothing was rejected")),
-        }
-    }
-
-    /// Ends the leases that have expired, and notes why for the jobs that have run for too long.
-    pub(super) fn expire(&mut self, cx: &mut Context, topic: &PartitionState) {
-        for TimedOut { offset, had_company } in self.leases.expire(cx.now(), self.deliveries_max(topic)) {
-            // The error of a dead letter is freed soon.
-            if !self.leases.is_dying(offset) && (had_company || cx.memory.is_tight(MemoryCategory::State)) {
-                continue;
-            }
-            let who = if had_company { "its batch " } else { "" };
-            let error = match self.timeout_ms().unwrap_or(0) {
-                ms if ms.is_multiple_of(1000) => format!("{who}timed out after {} s", ms / 1000),
-                ms => format!("{who}timed out after {ms} ms"),
-            };
-            let errors = Vec::from([(offset.0, error.as_str())]);
-            self.journal.push_errors(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode());
-            self.leases.set_error(offset, &error);
-            self.journal.flush(cx, &self.leases);
-        }
-    }
-
-    pub(super) fn give_back_for(&mut self, cx: &mut Context, topic: &PartitionState, offset: Offset, delay_ms: u64) {
-        self.leases.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
-        // Without a delay there is nothing to record: a restart makes the message available anyway.
-        if delay_ms > 0 {
-            self.record_delay(cx, offset, delay_ms);
         }
     }
 
@@ -323,19 +259,18 @@ impl Queue {
     ) -> HandlerResult {
         self.check_reserved(op, &[offset], "its lease was not extended")?;
         // A start must know if the lease has another length now.
-        let kept = self.leases.kept_lease_with(offset, lease_ms);
+        let kept = self.leases().kept_lease_with(offset, lease_ms);
         if kept.is_some()
-            && let Some(wait) = self.journal.flush_or_wait(cx, &self.leases)
+            && let Some(wait) = self.ledger.flush_or_wait(cx)
         {
             return Ok(wait);
         }
-        self.leases.extend(offset, cx.now(), lease_ms);
+        self.ledger.leases_mut().extend(offset, cx.now(), lease_ms);
         self.advance(cx, topic);
         let reply = Reply::Extended { offset: offset.0 };
         let Some(kept) = kept else { return Ok(Outcome::Done(reply)) };
         cx.outbox.push(op.id, Output::Held(reply));
-        self.journal.push(journal::encode_abort(offset.0, kept.as_due_ms()), Some(op.id));
-        self.journal.flush(cx, &self.leases);
+        self.ledger.record_leases(cx, &[offset], kept, op.id);
         Ok(Outcome::Pending)
     }
 
@@ -346,15 +281,13 @@ impl Queue {
         topic: &PartitionState,
         offset: Offset,
     ) -> HandlerResult {
-        if self.leases.holder(offset).is_some() {
-            self.leases.give_back(offset, cx.now(), Reason::Stolen, self.deliveries_max(topic));
-        } else if self.leases.is_delayed(offset, cx.now()) {
-            if let Some(wait) = self.journal.flush_or_wait(cx, &self.leases) {
+        if self.leases().holder(offset).is_some() {
+            self.ledger.leases_mut().give_back(offset, cx.now(), Reason::Stolen, self.settings.deliveries_max(topic));
+        } else if self.leases().is_delayed(offset, cx.now()) {
+            if let Some(wait) = self.ledger.flush_or_wait(cx) {
                 return Ok(wait);
             }
-            self.leases.postpone(offset, cx.now());
-            // Otherwise a restart would read the old delay from the journal.
-            self.record_delay(cx, offset, 0);
+            self.ledger.end_delay(cx, offset);
         } else {
             let message = format!(
                 "offset {offset} is neither reserved nor delayed in work queue {}; PENDING lists what is",
@@ -366,18 +299,41 @@ impl Queue {
         Ok(Outcome::Done(Reply::Stolen { offset: offset.0 }))
     }
 
-    fn record_delay(&mut self, cx: &mut Context, offset: Offset, delay_ms: u64) {
-        // This record also tells that the lease has ended.
-        self.leases.forget_ended_lease(offset);
-        self.journal.push(journal::encode_abort(offset.0, cx.io.now().wall_ms.saturating_add_unsigned(delay_ms)), None);
-        self.journal.flush(cx, &self.leases);
+    /// BUSY: the caller's worker runs this job without a lease, and must not get it for so long.
+    pub(in crate::partition) fn mark_busy(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        job: Offset,
+        (for_ms, fills_worker): (u64, bool),
+    ) -> HandlerResult {
+        let Some(worker) = op.caller.usage().worker else {
+            let message = "this connection belongs to no worker; send ENABLE worker=<number> first";
+            return Err(RequestError::new(Code::BadRequest, message));
+        };
+        self.callers.add(&op.caller);
+        if for_ms == 0 {
+            self.ledger.leases_mut().still_running_mut().remove(worker, job);
+        } else {
+            // After a restart the worker can have got the job once more. That delivery has not failed.
+            if self.leases().holder(job) == Some(&op.caller.consumer()) {
+                let deliveries_max = self.settings.deliveries_max(topic);
+                self.ledger.leases_mut().give_back(job, cx.now(), Reason::Restarted, deliveries_max);
+            }
+            let (until, told_by) = (cx.now().after_ms(for_ms.min(BUSY_MS_MAX)), Some(op.id.connection));
+            let mark = BusyMark { until, has_timed_out: false, told_by, fills_worker };
+            self.ledger.leases_mut().still_running_mut().set(worker, job, mark);
+        }
+        self.advance(cx, topic);
+        Ok(Outcome::Done(Reply::Done))
     }
 
     /// Workers with the same name can't be told apart. So after a lease has run out, its late worker could give back
     /// the job that another one runs by now (P15). A confirmation does no harm: one of them has done the job.
     fn check_may_end_lease(&mut self, op: &Operation, offset: Offset, consequence: &str) -> Result<(), RequestError> {
         self.check_reserved(op, &[offset], consequence)?;
-        if !self.leases.follows_expired_lease(offset) || !op.caller.has_shared_name() {
+        if !self.leases().follows_expired_lease(offset) || !op.caller.has_shared_name() {
             return Ok(());
         }
         let message = format!(
@@ -390,13 +346,13 @@ impl Queue {
     /// Fails unless the caller has a lease for each of these messages.
     fn check_reserved(&mut self, op: &Operation, offsets: &[Offset], consequence: &str) -> Result<(), RequestError> {
         let consumer = op.caller.consumer();
-        if offsets.iter().all(|offset| self.leases.holder(*offset) == Some(&consumer)) {
+        if offsets.iter().all(|offset| self.leases().holder(*offset) == Some(&consumer)) {
             return Ok(());
         }
         self.take_up(&op.caller, offsets);
-        let mut others = offsets.iter().filter(|offset| self.leases.holder(**offset) != Some(&consumer));
+        let mut others = offsets.iter().filter(|offset| self.leases().holder(**offset) != Some(&consumer));
         let Some(first) = others.next() else { return Ok(()) };
-        if self.leases.still_running.get(op.caller.usage().worker, *first).is_some_and(|mark| mark.has_timed_out) {
+        if self.leases().still_running().get(op.caller.usage().worker, *first).is_some_and(|mark| mark.has_timed_out) {
             let message = format!("job {first} has timed out in work queue {}; {consequence}", self.name);
             return Err(RequestError::new(ErrorKind::TimedOut, message));
         }
@@ -411,5 +367,16 @@ impl Queue {
             self.name
         );
         Err(RequestError::new(Code::NotReserved, message))
+    }
+
+    /// Gives the caller those of these jobs that it had before a restart, or on a connection whose end is not known.
+    #[cold]
+    pub(super) fn take_up(&mut self, caller: &Caller, jobs: &[Offset]) {
+        let Some(holder) = caller.holder() else { return };
+        for job in jobs {
+            if self.ledger.leases_mut().take_up(*job, holder, caller.consumer()) {
+                self.callers.add(caller);
+            }
+        }
     }
 }

@@ -4,40 +4,30 @@
 //! slot can leak. A request that meets a limit waits as if there were no job, and its partition is woken with the next
 //! free slot or token. Those that have delivered least lately come first.
 
-use super::Queue;
+use super::name::QueueName;
 use crate::api::QueueLimit;
 use crate::context::Context;
 use crate::context::limiters::{Limiter, LimiterKey, Load, Rate};
 use crate::context::notice::Notice;
 use crate::context::timers::Timer;
+use crate::io::LogKey;
 use crate::partition::topic::PartitionState;
 use crate::queue_settings::{QueueSetting, QueueSettings};
 use crate::units::Instant;
+use alloc::boxed::Box;
 use alloc::rc::Rc;
+use alloc::string::String;
 use core::cell::RefCell;
 
-/// The settings. At least one is on.
-#[derive(Clone, Copy)]
-pub(super) struct ConfiguredLimits {
-    concurrency: Option<u64>,
-    rate: Option<Rate>,
-}
-
-impl ConfiguredLimits {
-    pub(super) fn of(settings: &QueueSettings) -> Option<ConfiguredLimits> {
-        let on = |setting| settings.get(setting).filter(|value| *value > 0);
-        let period_ms = settings.get_or_default(QueueSetting::RatePeriodMs);
-        let rate = on(QueueSetting::Rate).map(|count| Rate::new(count, period_ms));
-        let concurrency = on(QueueSetting::Concurrency);
-        (concurrency.is_some() || rate.is_some()).then_some(ConfiguredLimits { concurrency, rate })
-    }
-}
-
-pub(super) struct LimiterMembership {
-    key: LimiterKey,
-    limiter: Rc<RefCell<Limiter>>,
-    reported: Load,
-    last_turn: u64,
+/// The limits of a queue in one partition. A parameter `load` is what this partition has now.
+///
+/// Invariant: the load of the shared limiter includes exactly what this partition has reported last.
+pub(super) struct PartitionLimits {
+    queue: LogKey,
+    limits: Option<ConfiguredLimits>,
+    membership: Option<Box<LimiterMembership>>,
+    /// The queue had its limits in an earlier process, and has not joined their limiter yet.
+    may_have_spent_tokens: bool,
 }
 
 /// How many more jobs each limit allows now.
@@ -54,14 +44,25 @@ impl Allowance {
     }
 }
 
-impl Queue {
+impl PartitionLimits {
+    /// `is_recovered`: the queue was found at the start.
+    pub(super) fn new(queue: LogKey, settings: &QueueSettings, is_recovered: bool) -> PartitionLimits {
+        let limits = ConfiguredLimits::of(settings);
+        PartitionLimits { queue, limits, membership: None, may_have_spent_tokens: limits.is_some() && is_recovered }
+    }
+
+    /// The next report joins or leaves the limiter, if these settings call for that.
+    pub(super) fn apply_settings(&mut self, settings: &QueueSettings) {
+        self.limits = ConfiguredLimits::of(settings);
+    }
+
     #[inline]
-    pub(super) fn allowance(&self, now: Instant) -> Allowance {
+    pub(super) fn allowance(&self, load: Load, now: Instant) -> Allowance {
         let (Some(member), Some(limits)) = (&self.membership, self.limits) else {
             return Allowance { slots: u64::MAX, tokens: u64::MAX };
         };
         let limiter = member.limiter.borrow();
-        let Load { running, reading } = member.sum_with(self.load(), &limiter);
+        let Load { running, reading } = member.sum_with(load, &limiter);
         Allowance {
             slots: limits.concurrency.map_or(u64::MAX, |max| max.saturating_sub(running)),
             tokens: limits.rate.map_or(u64::MAX, |rate| limiter.tokens(rate, now).saturating_sub(reading)),
@@ -69,19 +70,21 @@ impl Queue {
     }
 
     /// The limit that allows no further job now.
-    pub(super) fn reached_limit(&self, now: Instant) -> Option<QueueLimit> {
-        match self.allowance(now) {
+    pub(super) fn reached_limit(&self, load: Load, now: Instant) -> Option<QueueLimit> {
+        match self.allowance(load, now) {
             Allowance { slots: 0, .. } => Some(QueueLimit::Concurrency),
             Allowance { tokens: 0, .. } => Some(QueueLimit::Rate),
             _ => None,
         }
     }
 
-    /// Call this if it has a job to deliver. If it may not, it will be woken.
+    /// If the limits allow no further job, lists the partition to be woken when they do, and returns true.
     #[inline]
-    pub(super) fn wait_if_limited(&self, now: Instant) -> bool {
-        let Some(member) = self.membership.as_ref().filter(|_| self.allowance(now).jobs() == 0) else { return false };
-        member.limiter.borrow_mut().waiting.insert((member.last_turn, self.key()));
+    pub(super) fn wait_if_limited(&self, load: Load, now: Instant) -> bool {
+        let Some(member) = self.membership.as_ref().filter(|_| self.allowance(load, now).jobs() == 0) else {
+            return false;
+        };
+        member.limiter.borrow_mut().waiting.insert((member.last_turn, self.queue));
         true
     }
 
@@ -102,24 +105,32 @@ impl Queue {
         self.membership.as_ref()?.limiter.borrow().next_token(self.limits?.rate?, now)
     }
 
-    /// Call this when its jobs or its settings may have changed, and when it is deleted.
+    /// Whether the queue has a limit, or has still to leave its limiter.
     #[inline]
-    pub(in crate::partition) fn update_limiter(&mut self, cx: &mut Context, topic: &PartitionState) {
-        if self.limits.is_some() || self.membership.is_some() {
-            self.report_load(cx, topic);
-        }
+    pub(super) fn are_in_use(&self) -> bool {
+        self.limits.is_some() || self.membership.is_some()
     }
 
+    /// Tells the limiter the load, and wakes the partitions that can go on. A queue that is deleted, or has no limit any
+    /// more, leaves the limiter.
     #[cold]
-    fn report_load(&mut self, cx: &mut Context, topic: &PartitionState) {
-        let takes_part = self.limits.is_some() && !self.log().is_deleted();
+    pub(super) fn report_load(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        name: &QueueName,
+        load: Load,
+        is_deleted: bool,
+    ) {
+        let takes_part = self.limits.is_some() && !is_deleted;
         if takes_part && self.membership.is_none() {
-            self.membership = Some(self.join_limiter(cx, topic).into());
+            self.membership = Some(self.join_limiter(cx, topic, name).into());
         }
-        let (own, allows_more) = (self.key(), self.allowance(cx.now()).jobs() > 0);
-        let load = if takes_part { self.load() } else { Load::default() };
+        let (own, allows_more) = (self.queue, self.allowance(load, cx.now()).jobs() > 0);
+        let load = if takes_part { load } else { Load::default() };
         let Some(member) = &mut self.membership else { return };
         let mut limiter = member.limiter.borrow_mut();
+        debug_assert!(limiter.load.running >= member.reported.running, "the limiter has what was reported (P26)");
         limiter.load = member.sum_with(load, &limiter);
         // Another partition may have a higher limit.
         let has_freed_slot = load.running < member.reported.running;
@@ -140,19 +151,39 @@ impl Queue {
         }
     }
 
-    fn join_limiter(&mut self, cx: &mut Context, topic: &PartitionState) -> LimiterMembership {
+    fn join_limiter(&mut self, cx: &mut Context, topic: &PartitionState, name: &QueueName) -> LimiterMembership {
         let topic_id = topic.part.as_ref().map_or(topic.toml.topic_id(), |part| part.topic.id);
-        let key = (topic_id, self.full_name.clone());
-        let limiter = cx.limiters.join(key.clone(), self.key());
+        let key = (topic_id, String::from(name.escaped()));
+        let limiter = cx.limiters.join(key.clone(), self.queue);
         if core::mem::take(&mut self.may_have_spent_tokens) {
             limiter.borrow_mut().empty_bucket(cx.now());
         }
         LimiterMembership { key, limiter, reported: Load::default(), last_turn: 0 }
     }
+}
 
-    fn load(&self) -> Load {
-        Load { running: self.leases.at_consumers(), reading: self.reading }
+/// The settings. At least one is on.
+#[derive(Clone, Copy)]
+struct ConfiguredLimits {
+    concurrency: Option<u64>,
+    rate: Option<Rate>,
+}
+
+impl ConfiguredLimits {
+    fn of(settings: &QueueSettings) -> Option<ConfiguredLimits> {
+        let on = |setting| settings.get(setting).filter(|value| *value > 0);
+        let period_ms = settings.get_or_default(QueueSetting::RatePeriodMs);
+        let rate = on(QueueSetting::Rate).map(|count| Rate::new(count, period_ms));
+        let concurrency = on(QueueSetting::Concurrency);
+        (concurrency.is_some() || rate.is_some()).then_some(ConfiguredLimits { concurrency, rate })
     }
+}
+
+struct LimiterMembership {
+    key: LimiterKey,
+    limiter: Rc<RefCell<Limiter>>,
+    reported: Load,
+    last_turn: u64,
 }
 
 impl LimiterMembership {

@@ -1,187 +1,186 @@
 //! One work queue (P15).
 //!
-//! | file | what it does |
+//! Each part of its state is a type with private fields and one invariant:
+//!
+//! | file | type | what it has |
+//! |---|---|---|
+//! | `ledger/` | `Ledger` | the `LeaseTable` with the state of each job, and the `Journal` that stores it. Every job ends there |
+//! | `backlog.rs` | `Backlog` | the table's messages for later, and the order by key |
+//! | `overdue.rs`, `still_running.rs`, `run_times.rs` | | what the table knows of workers that are late or hang |
+//! | `look_ahead.rs` | `LookAhead` | the reads that fill the backlog |
+//! | `reads.rs` | `DeliveryReads` | the reads for consumers |
+//! | `screening.rs` | `Withheld` | what was read and must not be delivered |
+//! | `dead_letters.rs` | `DeadLetterMoves` | the jobs on their way to the dead-letter topic |
+//! | `limits.rs` | `PartitionLimits` | `concurrency` and `rate` |
+//! | `lone_jobs.rs` | `LoneJobs` | the jobs that run alone, so that they fail no others |
+//! | `callers.rs`, `named_consumers.rs` | `Callers`, `NamedConsumers` | who consumes |
+//! | `holds.rs` | `Holds` | the dead letters that a script is publishing again |
+//! | `done_jobs.rs` | `DoneJobs` | the latest confirmations |
+//! | `settings.rs`, `name.rs` | `StoredSettings`, `QueueName` | `queue.toml`, and the name |
+//!
+//! [`Queue`] connects these, for the events in this file and for the commands in the others:
+//!
+//! | file | commands |
 //! |---|---|
-//! | `lease_table.rs` | decides which consumer has which message, and until when |
-//! | `journal.rs` | keeps what must survive a restart |
-//! | `backlog.rs`, `look_ahead.rs` | messages for later, and the order by key |
-//! | `delivery.rs`, `screening.rs` | RESERVE and CLAIM |
-//! | `throttle.rs`, `overdue.rs` | keep one job from failing others |
-//! | `hidden.rs` | markers and aborted records |
-//! | `waiting.rs` | WAITING and CANCEL |
-//! | `settings.rs` | CONFIGURE |
-//! | `leases.rs` | CONFIRM, ABORT, RELEASE, REJECT, EXTEND, STEAL and the timeout |
-//! | `workers.rs`, `still_running.rs` | leases that outlast a restart, and BUSY |
-//! | `lists.rs`, `done_jobs.rs` | QUEUES, PENDING, CONSUMERS and DONE |
-//! | `limits.rs` | `concurrency` and `rate` |
-//! | `promotion.rs` | PROMOTE |
-//! | `run_times.rs` | finds the jobs that hang |
-//! | `dead_letters.rs` | gives up on a message |
-//! | `steering.rs`, `members.rs` | what only the commands for streams need |
-//! | `acknowledgements.rs`, `reset.rs` | what only share groups need |
+//! | `delivery.rs` | RESERVE and CLAIM |
+//! | `leases.rs` | CONFIRM, ABORT, RELEASE, REJECT, EXTEND, STEAL and BUSY |
+//! | `acknowledgements.rs` | the same for share groups |
+//! | `waiting.rs` | CANCEL and PROMOTE, and what retries need |
+//! | `reset.rs` | moves and resets |
+//! | `lists.rs` | QUEUES, PENDING, WAITING, CONSUMERS and DONE |
+//! | `configure.rs` | CONFIGURE |
 
 mod acknowledgements;
 mod backlog;
+mod callers;
+mod configure;
 mod dead_letters;
 mod delivery;
 mod done_jobs;
-mod hidden;
 mod holds;
 mod leases;
 mod ledger;
 mod limits;
 mod lists;
+mod lone_jobs;
 mod look_ahead;
-mod members;
+mod name;
+mod named_consumers;
 mod overdue;
-mod promotion;
+mod reads;
 mod reset;
 mod run_times;
 mod screening;
 mod settings;
-mod steering;
 mod still_running;
-mod throttle;
 mod waiting;
-mod workers;
 
-pub(super) use delivery::{ClaimRequest, ReserveRequest};
+pub(crate) use leases::Confirmation;
+pub(crate) use lone_jobs::WorkerLoad;
+pub(super) use reads::{ClaimRequest, ReserveRequest};
 pub(super) use settings::check_settings;
 
 use super::topic::PartitionState;
 use crate::api::{Level, OperationId};
 use crate::budget::memory::MemoryCategory;
 use crate::context::Context;
+use crate::context::limiters::Load;
 use crate::context::notice::Notice;
-use crate::context::tasks::Tasks;
 use crate::context::timers::Timer;
-use crate::effect::ConnectionId;
+use crate::error::RequestError;
 use crate::format::journal::PENDING_CEILING;
-use crate::format::names;
 use crate::format::queue_state::QueueState;
 use crate::format::topic_file::TopicToml;
-use crate::io::{LogKey, StorageError, TaskId, TaskOwner};
+use crate::io::{LogKey, TaskId};
 use crate::log::{Driver, LogHandle, LogProgress};
-use crate::operation::{Caller, Consumer, Operation, WakeCondition};
-use crate::ordered::{OrderedMap, OrderedSet};
+use crate::operation::{Caller, Consumer, WakeCondition};
 use crate::units::{Instant, Offset};
-use alloc::boxed::Box;
 use alloc::string::String;
-use alloc::vec::Vec;
-use core::ops::Range;
+use callers::Callers;
 use dead_letters::DeadLetterMoves;
 use done_jobs::DoneJobs;
-use ledger::journal::Journal;
-use ledger::lease_table::{LeaseTable, QueueLimits};
-use limits::{ConfiguredLimits, LimiterMembership};
+use holds::Holds;
+use ledger::{LeaseTable, Ledger, QueueLimits};
+use limits::PartitionLimits;
+use lone_jobs::LoneJobs;
 use look_ahead::LookAhead;
-use members::NamedConsumers;
-
-pub(crate) use leases::Confirmation;
-pub(crate) use throttle::WorkerLoad;
+use name::QueueName;
+use named_consumers::NamedConsumers;
+use reads::DeliveryReads;
+use settings::StoredSettings;
 
 /// The connections of a worker that has died end one by one. Its jobs wait so long, or they would go to the last ones.
 const WORKER_EXIT_MS: u64 = 100;
 /// So many messages can be delivered whatever the memory for state is used for.
 const PENDING_ALWAYS: u64 = 16;
-/// Packing spares so many messages of the backlog one by one, and everything behind them. All clients wait for the list.
-const PACKED_AROUND_MAX: usize = 100_000;
 
 /// One work queue in one partition.
+///
+/// The partition passes it commands and events, and owes it no other call. A method that changes jobs ends with
+/// [`Queue::advance`], or with [`Queue::wake`] if it has only finished some.
 pub(super) struct Queue {
-    /// The folder of its name.
-    name: String,
-    /// Its escaped name.
-    full_name: String,
+    name: QueueName,
     /// The address of the client that has created it since the start. Empty: none.
     maker: String,
-    toml: TopicToml,
-    alterations: Tasks<(Option<Operation>, Result<TopicToml, StorageError>)>,
-    leases: LeaseTable,
-    look: LookAhead,
-    /// Messages that were removed before they were ever delivered, until a consumer is told.
-    gap: Option<Range<Offset>>,
-    /// With an order, nothing is delivered until the journal is forced at this offset. Otherwise a crash could undo the
-    /// reset, and a job that it has skipped would come after its successors (P15).
-    unforced_reset: Option<Offset>,
-    journal: Journal,
+    settings: StoredSettings,
+    ledger: Ledger,
+    look_ahead: LookAhead,
+    reads: DeliveryReads,
     dead_letters: DeadLetterMoves,
+    limits: PartitionLimits,
+    lone_jobs: LoneJobs,
+    callers: Callers,
     members: NamedConsumers,
+    holds: Holds,
     done: DoneJobs,
-    /// The open connections that have got messages, and those of workers that have asked for some.
-    callers: OrderedMap<ConnectionId, Caller>,
-    deliveries: Tasks<delivery::DeliveryResult>,
-    /// How many messages these tasks read.
-    reading: u64,
-    limits: Option<ConfiguredLimits>,
-    membership: Option<Box<LimiterMembership>>,
-    /// It had its limits in an earlier process, and has not joined their limiter yet.
-    may_have_spent_tokens: bool,
-    /// See `throttle.rs`. The next RESERVE removes those that no consumer has any more.
-    lone_jobs: OrderedSet<Offset>,
     timer: Option<Instant>,
-    /// When it has delivered last, among the partitions of its topic (`rotation.rs`).
-    pub(super) last_turn: u64,
-    holds: Vec<holds::Hold>,
+    last_turn: u64,
 }
 
 impl Queue {
-    /// A queue that was just created, or found at the start. Call [`Queue::advance`] next.
-    pub(super) fn new(
-        cx: &Context,
+    /// Starts a queue that was just created, or found at the start.
+    pub(super) fn start(
+        cx: &mut Context,
+        topic: &PartitionState,
         full_name: String,
         maker: String,
         driver: Driver,
         (toml, state): (TopicToml, QueueState),
     ) -> Queue {
-        let mut leases = LeaseTable::recovered(state, cx.io.now(), cx.config.lease_ms_max, cx.config.delay_ms_max);
-        leases.join(cx.memory.account(MemoryCategory::State));
-        let journal = Journal::new(driver, leases.floor());
-        let (dead_letters, deliveries) =
-            (DeadLetterMoves::new(&journal), Tasks::new(TaskOwner::Log(journal.log().key())));
-        let (name, members, callers) = (names::folder(&full_name).into(), NamedConsumers::new(cx), OrderedMap::new());
-        let (alterations, look) =
-            (Tasks::new(TaskOwner::Log(journal.log().key())), LookAhead::new(journal.log().key()));
+        let ledger = Ledger::recovered(cx, driver, state);
+        let key = ledger.log().key();
         let mut queue = Queue {
-            name,
-            full_name,
+            name: QueueName::new(full_name),
+            limits: PartitionLimits::new(key, &toml.queue, maker.is_empty()),
             maker,
-            toml,
-            alterations,
-            leases,
-            look,
-            gap: None,
-            unforced_reset: None,
-            journal,
-            dead_letters,
-            members,
+            settings: StoredSettings::new(key, toml),
+            ledger,
+            look_ahead: LookAhead::new(key),
+            reads: DeliveryReads::new(key),
+            dead_letters: DeadLetterMoves::new(key),
+            lone_jobs: LoneJobs::default(),
+            callers: Callers::new(key),
+            members: NamedConsumers::new(cx),
+            holds: Holds::default(),
             done: DoneJobs::new(&cx.memory),
-            callers,
-            deliveries,
-            reading: 0,
-            limits: None,
-            membership: None,
-            may_have_spent_tokens: false,
-            lone_jobs: OrderedSet::new(),
             timer: None,
             last_turn: 0,
-            holds: Vec::new(),
         };
         queue.reconfigure(cx);
-        queue.may_have_spent_tokens = queue.limits.is_some() && queue.maker.is_empty();
+        queue.advance(cx, topic);
         queue
     }
 
+    /// The folder of its name.
     pub(super) fn name(&self) -> &str {
-        &self.name
+        self.name.folder()
+    }
+
+    /// Its escaped name.
+    pub(super) fn full_name(&self) -> &str {
+        self.name.escaped()
     }
 
     pub(super) fn maker(&self) -> &str {
         &self.maker
     }
 
+    #[inline]
+    pub(super) fn settings(&self) -> &StoredSettings {
+        &self.settings
+    }
+
+    pub(super) fn toml(&self) -> &TopicToml {
+        self.settings.toml()
+    }
+
+    /// When it has delivered last, among the partitions of its topic (`rotation.rs`).
+    pub(super) fn last_turn(&mut self) -> &mut u64 {
+        &mut self.last_turn
+    }
+
     pub(super) fn log(&self) -> &LogHandle {
-        self.journal.log()
+        self.ledger.log()
     }
 
     /// A queue is known by the key of its journal.
@@ -190,75 +189,73 @@ impl Queue {
     }
 
     pub(super) fn driver(&mut self) -> &mut Driver {
-        &mut self.journal.driver
+        self.ledger.driver()
     }
 
     /// All messages below this offset are confirmed, and the confirmations are forced.
     pub(super) fn confirmed(&self) -> Offset {
-        self.journal.confirmed()
+        self.ledger.journal().confirmed()
     }
 
     /// No message from this offset on was ever delivered.
     pub(super) fn next(&self) -> Offset {
-        self.leases.next()
-    }
-
-    /// Whether it has confirmed, cancelled or given up a job from this offset on. It counts what is left of the offsets
-    /// that it has passed, so it can say yes for an earlier job, or for an offset without a job.
-    pub(super) fn may_have_finished(&self, topic: &PartitionState, from: Offset) -> bool {
-        let (first, floor) = (Offset(self.toml.begins).max(topic.log.start()), self.leases.floor());
-        let unfinished = self.leases.pending() + self.leases.backlog.index().len();
-        first.max(from) < floor || (first.max(from) < self.next() && self.next().above(floor) > unfinished)
-    }
-
-    /// Adds all messages that are not confirmed, up to the offset that it returns.
-    pub(super) fn unconfirmed(&self, live: &mut Vec<u64>) -> Offset {
-        let mut backlog = self.leases.backlog.index().from(0).map(|entry| entry.offset);
-        live.extend(self.leases.offsets().map(|offset| offset.0).chain(backlog.by_ref().take(PACKED_AROUND_MAX)));
-        backlog.next().map_or(self.next(), Offset)
+        self.leases().next()
     }
 
     pub(super) fn reserved_by(&self, consumer: &Consumer) -> u64 {
-        self.leases.reserved_by(consumer)
+        self.leases().reserved_by(consumer)
     }
 
     /// Whether a stop has to wait for nothing in the journal.
     pub(super) fn is_settled(&self) -> bool {
-        self.journal.is_settled() && self.journal.driver.is_settled() && self.alterations.is_empty()
+        self.ledger.journal().is_settled() && !self.settings.is_storing()
     }
 
     /// Whether nothing works on it any more.
     pub(super) fn can_close(&self) -> bool {
-        let is_reading = !self.deliveries.is_empty() || self.dead_letters.is_reading() || self.look.is_reading();
-        self.log().can_close() && !is_reading && self.alterations.is_empty()
+        let is_reading = !self.reads.is_empty() || self.dead_letters.is_reading() || self.look_ahead.is_reading();
+        self.log().can_close() && !is_reading && !self.settings.is_storing()
     }
 
     /// The operations that wait for space in the journal with their replies ready.
     pub(super) fn unrecorded(&self) -> impl Iterator<Item = OperationId> {
-        self.journal.awaited_by()
+        self.ledger.journal().awaited_by()
     }
 
-    pub(super) fn reconfigure(&mut self, cx: &Context) {
-        self.journal.apply_rules(cx);
-        self.apply_settings(cx);
+    #[inline]
+    fn leases(&self) -> &LeaseTable {
+        self.ledger.leases()
     }
 
-    pub(super) fn idle(&mut self, cx: &mut Context) {
-        self.journal.driver.idle(cx, !self.alterations.is_empty(), false);
+    #[inline]
+    fn is_paused(&self, topic: &PartitionState) -> bool {
+        topic.is_paused(self.name.folder())
+    }
+
+    /// The jobs that count towards `concurrency` and `rate`.
+    #[inline]
+    fn load(&self) -> Load {
+        Load { running: self.leases().at_consumers(), reading: self.reads.messages() }
     }
 
     // ---- events ----
 
+    pub(super) fn idle(&mut self, cx: &mut Context) {
+        self.ledger.driver().idle(cx, self.settings.is_storing(), false);
+    }
+
     /// Continues one of its tasks.
     pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) {
-        if let Some(ended) = self.deliveries.resume(task) {
+        if let Some(ended) = self.reads.resume(task) {
             self.delivery_ended(cx, topic, ended);
-        } else if let Some(progress) = self.journal.driver.resume(cx, task) {
+        } else if let Some(progress) = self.ledger.driver().resume(cx, task) {
             self.progress(cx, topic, progress);
-        } else if self.dead_letters.resume(cx, (topic, &self.full_name), (&mut self.leases, &mut self.journal), task) {
+        } else if self.dead_letters.resume(cx, topic, &self.name, &mut self.ledger, task) {
             self.advance(cx, topic);
-        } else if !self.resume_look(cx, topic, task) {
-            self.resume_alteration(cx, topic, task);
+        } else if self.look_ahead.resume(cx, &mut self.ledger, task) {
+            self.looked_ahead(cx, topic);
+        } else if let Some((configure, result)) = self.settings.resume(task) {
+            self.settings_stored(cx, topic, configure, result);
         }
     }
 
@@ -268,39 +265,48 @@ impl Queue {
             return;
         }
         if progress.has_rolled {
-            self.trim_cancellations(cx, topic);
-            self.journal.rolled();
+            self.ledger.rolled(cx, topic);
         }
         if progress.has_room {
-            self.journal.flush(cx, &self.leases);
+            self.ledger.flush(cx);
             topic.wake(cx, &WakeCondition::Room(self.key()));
-            self.record_found(cx, topic);
+            if self.look_ahead.record_found(cx, &mut self.ledger) {
+                self.looked_ahead(cx, topic);
+            }
         }
-        self.journal.write_page(cx, &self.leases);
+        self.ledger.write_page(cx);
         if let Some(level) = progress.moved {
-            self.journal.driver.answer_below(cx, level, self.log().mark(level));
+            let mark = self.log().mark(level);
+            self.ledger.driver().answer_below(cx, level, mark);
         }
         if progress.moved == Some(Level::Durable) {
             cx.notify(Notice::Durable(self.key()));
             // A publish can wait for the cancellation that frees its id.
             topic.wake(cx, &WakeCondition::Room(self.key()));
-            if self.journal.forced(cx) {
-                cx.recount_soon(topic.id());
-                topic.log.check_retention(cx);
-                cx.notify(Notice::Confirmed(topic.id()));
-            }
-            let durable = self.log().durable();
-            let is_reset_forced = self.unforced_reset.take_if(|at| *at < durable).is_some();
-            if self.leases.backlog.forced(durable) || is_reset_forced {
+            if self.ledger.forced(cx, topic) {
                 self.advance(cx, topic);
             }
         }
-        self.dead_letters.advance(cx, topic, &self.leases, &self.journal);
+        self.dead_letters.advance(cx, topic, &self.ledger);
+    }
+
+    /// A step of the look-ahead has ended, or has tried again to record what it has found.
+    fn looked_ahead(&mut self, cx: &mut Context, topic: &mut PartitionState) {
+        self.advance(cx, topic);
+        if !self.look_ahead.awaits_journal() {
+            topic.wake(cx, &WakeCondition::Reads(self.key()));
+        }
+    }
+
+    /// The topic has more messages.
+    pub(super) fn topic_grew(&mut self, cx: &mut Context, topic: &PartitionState) {
+        self.look_ahead.advance(cx, topic, &mut self.ledger, &self.name);
+        self.wake(cx, topic);
     }
 
     /// The start of the topic's log may have moved.
     pub(super) fn start_moved(&mut self, cx: &mut Context, topic: &PartitionState) {
-        if self.leases.offsets().next().is_some_and(|first| first < topic.log.start()) {
+        if self.leases().offsets().next().is_some_and(|first| first < topic.log.start()) {
             self.advance(cx, topic);
         }
     }
@@ -309,7 +315,7 @@ impl Queue {
     pub(super) fn timer_fired(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.timer = None;
         if cx.is_serving() {
-            self.expire(cx, topic);
+            self.ledger.expire(cx, self.settings.deliveries_max(topic));
             self.advance(cx, topic);
         }
     }
@@ -317,54 +323,59 @@ impl Queue {
     /// A connection was closed: gives back the messages that it had reserved.
     pub(super) fn disconnect(&mut self, cx: &mut Context, topic: &PartitionState, caller: &Caller) {
         if !cx.is_serving() {
-            self.leases.await_return(&Consumer::Connection(caller.connection()));
+            self.ledger.leases_mut().await_return(&Consumer::Connection(caller.connection()));
         }
         // A stop of the broker is no failure of a job.
-        let deliveries_max = self.deliveries_max(topic).filter(|_| cx.is_serving());
+        let deliveries_max = self.settings.deliveries_max(topic).filter(|_| cx.is_serving());
         let due = cx.now().after_ms(caller.usage().worker.map_or(0, |_| WORKER_EXIT_MS));
-        self.leases.disconnect(caller.connection(), &caller.consumer(), due, deliveries_max);
+        self.ledger.leases_mut().disconnect(caller.connection(), &caller.consumer(), due, deliveries_max);
         // That needs to know the connection's worker.
-        if self.leases.has_ended_leases() {
-            self.record_ended_leases(cx);
-        }
-        self.callers.remove(&caller.connection());
+        self.ledger.record_ended_leases(cx, &self.callers);
+        self.callers.remove(caller.connection());
         self.advance(cx, topic);
+    }
+
+    /// The queue or its topic is deleted. It finishes the work that it has begun.
+    pub(super) fn retire(&mut self, cx: &mut Context, topic: &mut PartitionState) {
+        self.log().retire(cx);
+        self.report_load(cx, topic);
+        self.progress(cx, topic, LogProgress::ROOM);
     }
 
     /// The message at this offset is durable in the dead-letter topic.
     pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &mut PartitionState, offset: Offset) {
-        self.dead_letters.finish(cx, &mut self.leases, &mut self.journal, offset);
+        self.dead_letters.finish(cx, &mut self.ledger, offset);
         topic.wake(cx, &WakeCondition::DeadLetter(topic.id()));
         self.advance(cx, topic);
     }
 
     pub(super) fn force_dead_jobs(&mut self, cx: &mut Context) -> bool {
-        self.dead_letters.force_confirmations(cx, &self.journal)
+        self.dead_letters.force_confirmations(cx, &self.ledger)
     }
 
     pub(super) fn has_unforced_dead_jobs(&self) -> bool {
-        self.dead_letters.has_unforced_confirmations(&self.journal)
+        self.dead_letters.has_unforced_confirmations(&self.ledger)
     }
 
     /// Whether a message that was delivered up to this time is on its way to the dead letters.
     pub(super) fn has_dying(&self, until: Instant) -> bool {
-        self.leases.has_dying(until)
+        self.leases().has_dying(until)
     }
 
-    /// Call this when messages may have become ready or dead letters, or a lease has another end.
-    pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState) {
-        if self.leases.has_ended_leases() {
-            self.record_ended_leases(cx);
-        }
-        self.leases.end_delays_below(topic.log.start(), cx.now());
-        self.dead_letters.advance(cx, topic, &self.leases, &self.journal);
-        self.topic_grew(cx, topic);
+    /// Does what has become due: records the ends of leases, moves dead letters, looks ahead, wakes consumers, and sets the
+    /// timer.
+    fn advance(&mut self, cx: &mut Context, topic: &PartitionState) {
+        self.ledger.record_ended_leases(cx, &self.callers);
+        self.ledger.leases_mut().end_delays_below(topic.log.start(), cx.now());
+        self.dead_letters.advance(cx, topic, &self.ledger);
+        self.look_ahead.advance(cx, topic, &mut self.ledger, &self.name);
+        self.wake(cx, topic);
         let next = [
-            self.leases.next_change(cx.now()),
+            self.leases().next_change(cx.now()),
             self.dead_letters.next_retry(),
-            self.next_due(cx),
-            self.next_read_of_damage(cx, topic),
-            self.next_token(cx.now()),
+            self.look_ahead.next_due(cx, self.leases(), self.timer),
+            self.look_ahead.next_read_of_damage(cx, topic, self.leases()),
+            self.limits.next_token(cx.now()),
         ];
         let next = next.into_iter().flatten().min();
         let (at, timer) = (next.filter(|_| cx.is_serving()), Timer::Queue(self.key()));
@@ -373,17 +384,18 @@ impl Queue {
 
     // ---- consumers that wait ----
 
-    /// Call this when the topic has more messages.
-    pub(super) fn topic_grew(&mut self, cx: &mut Context, topic: &PartitionState) {
-        self.look_ahead(cx, topic);
-        self.wake(cx, topic);
-    }
-
-    /// Call this when messages may have become ready.
+    /// Lets the consumers that wait, here or for a limit in another partition, look for a job.
     fn wake(&mut self, cx: &mut Context, topic: &PartitionState) {
-        self.update_limiter(cx, topic);
+        self.report_load(cx, topic);
         if topic.waiters.count(&WakeCondition::Message(self.key())) > 0 {
             cx.notify(Notice::Ready(self.key()));
+        }
+    }
+
+    #[inline]
+    fn report_load(&mut self, cx: &mut Context, topic: &PartitionState) {
+        if self.limits.are_in_use() {
+            self.limits.report_load(cx, topic, &self.name, self.load(), self.log().is_deleted());
         }
     }
 
@@ -393,10 +405,10 @@ impl Queue {
         if !self.can_deliver(cx, topic) {
             return None;
         }
-        if self.leases.still_running.is_empty() {
+        if self.leases().still_running().is_empty() {
             return topic.waiters.pop(&cause);
         }
-        let would_get_one = |it: &OperationId| self.can_deliver_to(cx, topic, self.worker_of(it.connection));
+        let would_get_one = |it: &OperationId| self.can_deliver_to(cx, topic, self.callers.worker_of(it.connection));
         let first = topic.waiters.of(&cause).find(would_get_one)?;
         topic.waiters.remove(&cause, first);
         Some(first)
@@ -407,16 +419,29 @@ impl Queue {
     }
 
     fn can_deliver_to(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
-        self.has_job_for(cx, topic, worker) && !self.wait_if_limited(cx.now())
+        self.has_job_for(cx, topic, worker) && !self.limits.wait_if_limited(self.load(), cx.now())
     }
 
-    /// The same without `concurrency` and `rate`.
+    /// Whether this worker could get a job now, apart from `concurrency` and `rate`.
     pub(super) fn has_job_for(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
-        let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
-        let is_ready = self.leases.has_ready(limit, self.bounds(cx, topic, worker), cx.now());
+        let (limit, start) = (self.look_ahead.unseen_limit(cx, topic, self.leases()), topic.log.start());
+        let is_ready = self.leases().has_ready(limit, self.bounds(cx, topic, worker), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.
         let has_gap = limit < start && start < topic.log.stable();
-        (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name) && self.unforced_reset.is_none()
+        (is_ready || has_gap) && cx.is_serving() && !self.is_paused(topic) && !self.ledger.awaits_reset()
+    }
+
+    /// What to wait for, if it is reading messages that may be due.
+    pub(super) fn search_for_jobs(&self) -> Option<WakeCondition> {
+        self.look_ahead.is_busy().then(|| WakeCondition::Reads(self.key()))
+    }
+
+    /// Fails if damaged messages hold back all later ones, and the jobs before them are handed out.
+    pub(super) fn check_not_stuck(&self, cx: &Context, topic: &PartitionState) -> Result<(), RequestError> {
+        if !self.look_ahead.has_met_damage() || self.has_job_for(cx, topic, None) || self.is_paused(topic) {
+            return Ok(());
+        }
+        self.look_ahead.check_no_damage_blocks(topic, self.leases(), &self.name)
     }
 
     fn bounds(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> QueueLimits {
@@ -425,9 +450,9 @@ impl Queue {
         // Without memory for more, consumers get the messages that are pending already. A few new ones are always allowed,
         // so that nobody can stop a queue by filling the memory.
         if cx.memory.is_full(MemoryCategory::State) {
-            pending_max = pending_max.min(self.leases.pending().max(PENDING_ALWAYS));
+            pending_max = pending_max.min(self.leases().pending().max(PENDING_ALWAYS));
         }
-        let (held_max, deliveries_max) = (cx.config.pending_max.into(), self.deliveries_max(topic));
+        let (held_max, deliveries_max) = (cx.config.pending_max.into(), self.settings.deliveries_max(topic));
         QueueLimits { held_max, pending_max, deliveries_max, worker }
     }
 }

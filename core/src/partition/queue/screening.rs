@@ -1,83 +1,102 @@
 //! The last check before a delivery. However a message was taken, it does not go out early, too late, or to the wrong queue (P15).
 
-use super::Queue;
+use super::ledger::{LeaseTable, Ledger};
+use super::look_ahead::LookAhead;
+use super::name::QueueName;
+use super::settings::StoredSettings;
 use crate::api::{Item, Messages, OperationId};
 use crate::context::Context;
 use crate::format::backlog::Entry;
-use crate::format::journal;
-use crate::format::queue_state::Extension;
 use crate::log::admit::JournalAppend;
 use crate::partition::topic::PartitionState;
-use crate::queue_settings::QueueSetting;
 use crate::units::Offset;
 use alloc::vec::Vec;
 
 /// An early message for which the backlog has no room stays pending, and is read again after this time.
 const NO_ROOM_MS: u64 = 500;
-/// The same if the journal is only busy.
+/// The time after which an early message is read again if the journal is only busy.
 const BUSY_MS: u64 = 2;
 
-impl Queue {
-    /// Takes those of the messages that this operation has read out of the reply that must not be delivered. Returns their
-    /// offsets, in order.
-    pub(super) fn screen(
-        &mut self,
-        cx: &mut Context,
-        topic: &PartitionState,
+/// The messages that were read for a consumer, and must not be delivered.
+///
+/// Invariant: a message is withheld for one reason.
+#[derive(Default)]
+pub(super) struct Withheld {
+    /// These are for another queue, or were cancelled.
+    foreign: Vec<Offset>,
+    /// These are scheduled for a later time.
+    early: Vec<Entry>,
+    /// These are older than `expire-ms`.
+    old: Vec<Offset>,
+}
+
+impl Withheld {
+    /// Checks the messages that the operation `by` has read.
+    pub(super) fn find(
+        cx: &Context,
+        name: &QueueName,
+        settings: &StoredSettings,
+        leases: &LeaseTable,
         by: OperationId,
-        messages: &mut Messages,
-    ) -> Vec<u64> {
-        let (name, now_ms) = (self.raw_name(), cx.io.now().wall_ms);
-        let oldest_ms = match self.toml.queue.get_or_default(QueueSetting::ExpireMs) {
-            0 => i64::MIN,
-            ms => now_ms.saturating_sub_unsigned(ms),
-        };
-        let (mut foreign, mut early, mut old) = (Vec::new(), Vec::new(), Vec::new());
+        messages: &Messages,
+    ) -> Withheld {
+        let (name, now_ms) = (name.unescaped(), cx.io.now().wall_ms);
+        let oldest_ms = settings.expire_ms().map_or(i64::MIN, |ms| now_ms.saturating_sub_unsigned(ms));
+        let mut withheld = Withheld::default();
         messages.for_each(|item| {
             let Item::Message { offset, message, deliveries } = item else { return };
-            let due_ms = message.due_ms();
-            if !self.leases.is_read_by(Offset(offset), by) {
+            let (offset, due_ms) = (Offset(offset), message.due_ms());
+            if !leases.is_read_by(offset, by) {
             } else if message.only_queue().is_some_and(|only| only != name.as_bytes())
-                || self.leases.cancellations().contains(offset)
+                || leases.cancellations().contains(offset.0)
             {
-                foreign.push(offset);
+                withheld.foreign.push(offset);
             } else if deliveries == Some(1)
                 && due_ms.is_some_and(|due_ms| due_ms > now_ms)
-                && !self.leases.is_promoted(Offset(offset))
+                && !leases.is_promoted(offset)
             {
-                early.push(Entry::of(offset, &message, self.is_ordered()));
+                withheld.early.push(Entry::of(offset.0, &message, settings.is_ordered()));
             } else if due_ms.unwrap_or(message.timestamp_ms) < oldest_ms {
-                old.push(offset);
+                withheld.old.push(offset);
             }
         });
-        if !old.is_empty() {
-            // A message that was taken unseen is not in the journal, and a start ignores that such a one is dying. After a crash it
-            // would die again, with another sequence, and have two dead letters.
-            old.sort_unstable();
-            self.journal.push(Extension::Take(journal::runs(old.iter().copied())).encode(), None);
-        }
-        for offset in &old {
-            self.leases.give_up(Offset(*offset), journal::Reason::TooOld);
-        }
+        withheld
+    }
+
+    /// Gives up the old messages, finishes the foreign ones, and puts the early ones into the backlog. Takes all of them
+    /// out of the reply, and returns their offsets in order.
+    pub(super) fn remove_from(
+        self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        ledger: &mut Ledger,
+        look_ahead: &mut LookAhead,
+        messages: &mut Messages,
+    ) -> Vec<Offset> {
+        let Withheld { mut foreign, mut early, mut old } = self;
+        ledger.give_up_old(&mut old);
         foreign.sort_unstable();
-        self.skip_foreign(cx, &foreign);
+        ledger.discard(cx, &foreign);
         if !early.is_empty() {
-            // There are probably more.
-            self.look.suspected = topic.log.stable();
+            look_ahead.suspect_times_below(topic.log.stable());
             early.sort_unstable_by_key(|entry| entry.offset);
-            let again_ms = match if self.is_cramped(cx) { JournalAppend::Full } else { self.defer(cx, &early) } {
+            let is_cramped = look_ahead.is_cramped(cx, ledger.leases());
+            let again_ms = match if is_cramped { JournalAppend::Full } else { ledger.defer(cx, &early) } {
                 JournalAppend::At(_) => None,
                 JournalAppend::Later => Some(BUSY_MS),
                 JournalAppend::Full => Some(NO_ROOM_MS),
             };
             if let Some(again) = again_ms.map(|ms| cx.now().after_ms(ms)) {
-                early.iter().for_each(|entry| self.leases.postpone(Offset(entry.offset), again));
+                for entry in &early {
+                    ledger.leases_mut().postpone(Offset(entry.offset), again);
+                }
             }
         }
-        let mut out: Vec<u64> = early.iter().map(|entry| entry.offset).chain(foreign).chain(old).collect();
+        let mut out: Vec<Offset> = early.iter().map(|entry| Offset(entry.offset)).chain(foreign).chain(old).collect();
         if !out.is_empty() {
             out.sort_unstable();
-            messages.retain(|offset| out.binary_search(&offset).is_err(), false);
+            debug_assert!(out.is_sorted_by(|one, next| one < next), "a message is withheld for one reason");
+            messages.retain(|offset| out.binary_search(&Offset(offset)).is_err(), false);
         }
         out
     }

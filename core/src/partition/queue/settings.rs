@@ -1,34 +1,36 @@
-//! The settings of a work queue, and CONFIGURE. They stand in `queue.toml`, so a queue has them from the moment at which it has its name.
+//! The settings of a work queue. They stand in `queue.toml`, so a queue has them from the moment at which it has its name.
 
-use super::Queue;
-use super::ledger::lease_table::Backoff;
-use super::limits::ConfiguredLimits;
-use crate::api::Reply;
+use super::ledger::Backoff;
 use crate::context::Context;
+use crate::context::tasks::Tasks;
 use crate::error::{ErrorKind, RequestError};
+use crate::format::layout;
 use crate::format::topic_file::TopicToml;
-use crate::format::{layout, names};
-use crate::io::TaskId;
-use crate::operation::{Caller, HandlerResult, Operation, Outcome, WakeCondition};
-use crate::partition::settings::{not_stored, refusal, store};
+use crate::io::{LogKey, StorageError, TaskId, TaskOwner};
+use crate::log::LogHandle;
+use crate::operation::{Caller, Operation};
+use crate::partition::settings::store;
 use crate::partition::topic::PartitionState;
 use crate::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings, with_redis_lease};
-use alloc::boxed::Box;
 use alloc::format;
-use alloc::string::String;
 
-impl Queue {
-    pub(in crate::partition) fn toml(&self) -> &TopicToml {
+/// The content of a queue's `queue.toml`, and what its settings mean.
+///
+/// Invariant: at most one write of the file runs, and a changed setting takes effect only when that write has ended (P3).
+pub(in crate::partition) struct StoredSettings {
+    toml: TopicToml,
+    /// A write ends with the CONFIGURE that waits for it, if there is one.
+    writes: Tasks<(Option<Operation>, Result<TopicToml, StorageError>)>,
+}
+
+impl StoredSettings {
+    pub(super) fn new(queue: LogKey, toml: TopicToml) -> StoredSettings {
+        StoredSettings { toml, writes: Tasks::new(TaskOwner::Log(queue)) }
+    }
+
+    #[inline]
+    pub(super) fn toml(&self) -> &TopicToml {
         &self.toml
-    }
-
-    pub(in crate::partition) fn is_configuring(&self) -> bool {
-        !self.alterations.is_empty()
-    }
-
-    /// Its name as users write it.
-    pub(super) fn raw_name(&self) -> String {
-        names::unescape(&self.full_name).into()
     }
 
     #[inline]
@@ -45,13 +47,13 @@ impl Queue {
         }
     }
 
-    /// The lease for a request that names this one. 0: that of the queue.
+    /// The lease for a request that names this one. `None`: that of the queue.
     #[inline]
     pub(in crate::partition) fn lease_ms(&self, cx: &Context, named_ms: Option<u64>) -> u64 {
         named_ms.unwrap_or_else(|| self.toml.queue.get_or_default(QueueSetting::LeaseMs).min(cx.config.lease_ms_max))
     }
 
-    /// The same for a delivery. Redis's consumers name the longest lease, because Redis has none.
+    /// The lease for a delivery. Redis's consumers name the longest lease, because Redis has none.
     #[inline]
     pub(in crate::partition) fn lease_ms_for(&self, cx: &Context, op: &Operation, named_ms: Option<u64>) -> u64 {
         let is_overruled = op.is_for_streams && self.toml.queue.get(QueueSetting::RedisLease) == Some(1);
@@ -62,23 +64,34 @@ impl Queue {
         self.toml.queue.get(QueueSetting::TimeoutMs).filter(|ms| *ms > 0)
     }
 
-    pub(super) fn apply_settings(&mut self, cx: &Context) {
-        self.leases.set_timeout(self.timeout_ms());
-        self.limits = ConfiguredLimits::of(&self.toml.queue);
+    /// The age at which a message becomes a dead letter instead of being delivered. `None`: there is no limit.
+    #[inline]
+    pub(super) fn expire_ms(&self) -> Option<u64> {
+        Some(self.toml.queue.get_or_default(QueueSetting::ExpireMs)).filter(|ms| *ms > 0)
+    }
+
+    pub(super) fn backoff(&self, cx: &Context) -> Backoff {
         let (settings, longest) = (&self.toml.queue, QueueSetting::RetryMaxMs);
         let first_ms = settings.get_or_default(QueueSetting::RetryMs);
         let longest_ms = settings.get(longest).unwrap_or(settings.get_or_default(longest).max(first_ms));
-        self.leases.backoff = Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) };
+        Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) }
     }
 
-    fn configured(&self, cx: &Context, topic: &PartitionState, caller: &Caller) -> Reply {
+    /// The values that hold, with the defaults, as CONFIGURE tells them to this caller.
+    pub(super) fn in_effect(
+        &self,
+        cx: &Context,
+        topic: &PartitionState,
+        backoff: Backoff,
+        caller: &Caller,
+    ) -> QueueSettings {
         let mut all = QueueSettings::NONE;
         for row in QUEUE_SETTINGS {
             all.set(row.setting, Some(self.toml.queue.get_or_default(row.setting)));
         }
         all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, None)));
         all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
-        all.set(QueueSetting::RetryMaxMs, Some(self.leases.backoff.longest_ms));
+        all.set(QueueSetting::RetryMaxMs, Some(backoff.longest_ms));
         // The reply stays as released programs know it, unless these are used.
         for setting in [QueueSetting::TimeoutMs, QueueSetting::Concurrency, QueueSetting::Rate] {
             all.set(setting, self.toml.queue.get(setting).filter(|value| *value > 0));
@@ -89,57 +102,48 @@ impl Queue {
         if !caller.usage().wants_job_details {
             all.set(QueueSetting::RedisLease, None);
         }
-        Reply::Configured(Box::new(all))
+        all
     }
 
-    /// Stores a change, one at a time, and replies with the settings that hold then.
-    pub(in crate::partition) fn configure(
+    pub(in crate::partition) fn is_storing(&self) -> bool {
+        !self.writes.is_empty()
+    }
+
+    /// The content of the file after this change. `None`: the change has no effect.
+    pub(super) fn changed_by(&self, change: &QueueChange) -> Option<TopicToml> {
+        let toml = TopicToml { queue: with_redis_lease(*change).apply(self.toml.queue), ..self.toml.clone() };
+        (toml != self.toml).then_some(toml)
+    }
+
+    /// Begins to write the file. `journal`: the queue's log. `configure`: the request that changes the settings.
+    pub(super) fn store(
         &mut self,
         cx: &mut Context,
-        topic: &PartitionState,
-        op: &Operation,
-        change: &QueueChange,
-    ) -> HandlerResult {
-        if !self.alterations.is_empty() {
-            return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
-        }
-        let toml = TopicToml { queue: with_redis_lease(*change).apply(self.toml.queue), ..self.toml.clone() };
-        if toml == self.toml {
-            return Ok(Outcome::Done(self.configured(cx, topic, &op.caller)));
-        }
-        check_settings(cx, topic, &change.apply(QueueSettings::default()))?;
-        let (log, op) = (self.log().clone(), op.clone());
-        self.alterations.spawn(cx, None, |io| async move { (Some(op), store(io, log, toml).await) });
-        Ok(Outcome::BLOCKING)
+        journal: &LogHandle,
+        toml: TopicToml,
+        configure: Option<Operation>,
+    ) {
+        debug_assert!(!self.is_storing(), "only one task at a time writes queue.toml");
+        let log = journal.clone();
+        self.writes.spawn(cx, None, |io| async move { (configure, store(io, log, toml).await) });
     }
 
-    /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.
-    pub(in crate::partition) fn clear_topic_begins(&mut self, cx: &mut Context) -> Option<WakeCondition> {
-        if !self.is_configuring() && self.toml.topic_begins.take().is_some() {
-            let (log, toml) = (self.log().clone(), self.toml.clone());
-            self.alterations.spawn(cx, None, |io| async move { (None, store(io, log, toml).await) });
+    /// Begins to store that the queue is no longer to be created in the partitions that lack it, unless a write runs.
+    pub(super) fn clear_topic_begins(&mut self, cx: &mut Context, journal: &LogHandle) {
+        if !self.is_storing() && self.toml.topic_begins.take().is_some() {
+            self.store(cx, journal, self.toml.clone(), None);
         }
-        self.is_configuring().then(|| WakeCondition::Reads(self.key()))
     }
 
-    /// Continues a task, if it is this one's. Returns whether it has ended.
-    pub(super) fn resume_alteration(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) -> bool {
-        let Some((operation, result)) = self.alterations.resume(task) else { return false };
-        match (operation, result) {
-            (Some(operation), Ok(toml)) => {
-                self.toml = toml;
-                self.apply_settings(cx);
-                cx.outbox.answer(operation.id, self.configured(cx, topic, &operation.caller));
-            }
-            (Some(operation), Err(error)) => not_stored(cx, operation.id, &format!("work queue {}", self.name), error),
-            (None, Ok(_)) => {}
-            // A full disk must not stop a deletion (P11).
-            (None, Err(error)) => drop(refusal(cx, &format!("work queue {}", self.name), error)),
+    /// Continues a task. If it was a write and has ended, returns the CONFIGURE that waits for it, and its result.
+    pub(super) fn resume(&mut self, task: TaskId) -> Option<(Option<Operation>, Result<(), StorageError>)> {
+        let (configure, result) = self.writes.resume(task)?;
+        match result {
+            Ok(toml) if configure.is_some() => self.toml = toml,
+            Ok(_) => {}
+            Err(error) => return Some((configure, Err(error))),
         }
-        cx.pump_soon(self.key());
-        topic.wake(cx, &WakeCondition::Reads(self.key()));
-        self.advance(cx, topic);
-        true
+        Some((configure, Ok(())))
     }
 }
 

@@ -20,11 +20,12 @@ const MARKS_MAX: usize = 1 << 14;
 const MARK_BYTES: u64 = 96;
 
 /// The jobs that workers still run after losing their leases.
+///
+/// Invariant: no mark ends before `next_end`, which is `None` only if there is no mark.
 #[derive(Debug, Default)]
 pub(super) struct StillRunning {
     /// By the number of the worker, and the job.
     marks: OrderedMap<(u64, Offset), BusyMark>,
-    /// No mark ends before this time.
     next_end: Option<Instant>,
     memory: Reservation,
 }
@@ -91,6 +92,7 @@ impl StillRunning {
     }
 
     fn count_memory(&mut self) {
+        debug_assert!(self.next_end.is_some() || self.marks.is_empty(), "every mark ends");
         self.memory.set(self.marks.len() as u64 * MARK_BYTES);
     }
 }

@@ -1,88 +1,153 @@
-//! WAITING and CANCEL: the messages that no consumer has. Also finds one job, whoever has it.
+//! Commands for jobs that no consumer has: CANCEL, PROMOTE, and the steps of a retry.
+//!
+//! One record says that a job is promoted, and the reply waits for its force. So after a crash the job has its old time
+//! or is due. The message keeps the header with its time, and [`Entry::PROMOTED`] tells the last check before a delivery
+//! to ignore it.
 
-use super::{Queue, dead_letters};
-use crate::api::{DeadLetterIds, JobInQueue, JobStage, Level, Reply, WaitingKind, WaitingState};
+use super::Queue;
+use crate::api::{Level, Reply};
 use crate::budget::memory::MemoryCategory;
-use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::backlog::Entry;
-use crate::format::cancellations;
+use crate::format::features::FrameFeatures;
 use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
 use crate::operation::{HandlerResult, Operation, Outcome, Output, Wait, WakeCondition};
+use crate::ordered::OrderedSet;
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;
-use core::ops::Range;
 
 impl Queue {
-    /// Lists messages that were never delivered. Also returns the offsets that the queue has not looked at.
-    pub(in crate::partition) fn waiting(
-        &self,
-        cx: &Context,
-        topic: &PartitionState,
-        kind: WaitingKind,
-        (from, max): (u64, u64),
-    ) -> (Vec<(u64, WaitingState)>, Range<u64>) {
-        let (backlog, now_ms, start) = (&self.leases.backlog, cx.io.now().wall_ms, topic.log.start().0);
-        let entries = backlog.index().from(from.max(start)).inspect(|_| _ = cx.io.spend(meter::ENTRY));
-        let seen = entries.filter_map(|entry| Some((entry.offset, backlog.state(&entry, now_ms)?)));
-        let is_meant = |(_, state): &(u64, WaitingState)| {
-            kind == WaitingKind::All
-                || (kind == WaitingKind::Scheduled) == matches!(state, WaitingState::Scheduled { .. })
-        };
-        let end = if kind == WaitingKind::Scheduled { 0 } else { topic.log.stable().0 };
-        (seen.filter(is_meant).take(max as usize).collect(), from.max(start).max(self.leases.next().0)..end)
-    }
-
     /// Confirms messages that no consumer has. As after a CONFIRM, the reply waits for the force.
     pub(in crate::partition) fn cancel(
         &mut self,
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        named: &[u64],
+        mut offsets: Vec<Offset>,
     ) -> HandlerResult {
-        let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
         offsets.sort_unstable();
         offsets.dedup();
         let last = *offsets.last().expect("a request names one");
         if let Some(wait) = self.await_visible(cx, topic, op, last, "nothing was cancelled")? {
             return Ok(wait);
         }
-        offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.leases.next());
+        offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.leases().next());
         offsets.retain(|offset| topic.log.skip_hidden(*offset) == *offset);
         // A job that nobody will run needs no key, so the queue can go on after it.
-        while let Some(damaged) = self.blocking_damage(topic).filter(|it| offsets.binary_search(&it.start).is_ok()) {
-            match self.defer(cx, &[Entry { offset: damaged.start.0, due_ms: 0, key: 0 }]) {
+        while let Some(damaged) =
+            self.look_ahead.blocking_damage(topic, self.leases()).filter(|it| offsets.binary_search(&it.start).is_ok())
+        {
+            match self.ledger.defer(cx, &[Entry { offset: damaged.start.0, due_ms: 0, key: 0 }]) {
                 JournalAppend::At(_) => {}
-                JournalAppend::Later => return Ok(self.journal.wait_for_room(cx)),
+                JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
                 JournalAppend::Full => return Err(self.no_room()),
             }
         }
-        if let Some(&last) = offsets.last().filter(|last| **last >= self.leases.next()) {
+        if let Some(&last) = offsets.last().filter(|last| **last >= self.leases().next()) {
             return self.look_for(cx, topic, op, last);
         }
-        offsets.retain(|offset| self.leases.can_cancel(*offset));
-        offsets.retain(|offset| !self.is_held_by_another(op, offset.0));
+        offsets.retain(|offset| self.leases().can_cancel(*offset));
+        offsets.retain(|offset| !self.holds.is_held_by_another(op.id.connection, *offset));
         if offsets.is_empty() {
             return Ok(Outcome::Done(Reply::Cancelled { count: 0 }));
         }
-        let Some(at) = self.append_confirmation(cx, &offsets, Some(cancellations::MARK))? else {
-            return Ok(self.journal.wait_for_room(cx));
+        let at = match self.ledger.cancel(cx, topic, &offsets) {
+            JournalAppend::At(at) => at,
+            JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
+            JournalAppend::Full => return Err(self.no_room()),
         };
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
-        offsets.iter().for_each(|offset| _ = self.leases.finish_by(*offset, Some(at)));
-        self.note_finished(cx, topic, at);
-        self.note_cancelled(cx, topic, &offsets);
+        self.wake(cx, topic);
         Ok(Outcome::Pending)
     }
 
+    /// Lets a job that waits for a time be delivered now.
+    pub(in crate::partition) fn promote_job(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        offset: Offset,
+    ) -> HandlerResult {
+        const CONSEQUENCE: &str = "nothing was changed";
+        if let Some(wait) = self.await_visible(cx, topic, op, offset, CONSEQUENCE)? {
+            return Ok(wait);
+        }
+        let unchanged = Ok(Outcome::Done(Reply::Promoted { count: 0 }));
+        if offset < topic.log.start() || topic.log.skip_hidden(offset) != offset {
+            return unchanged;
+        }
+        if offset >= self.leases().next() {
+            return self.look_for(cx, topic, op, offset);
+        }
+        if self.leases().may_be_deferred(offset) {
+            let message = format!("work queue {} is just reading job {offset}; {CONSEQUENCE}; try again", self.name);
+            return Err(RequestError::new(Code::GroupBusy, message));
+        }
+        let now_ms = cx.io.now().wall_ms;
+        let appended =
+            if let Some(entry) = self.leases().backlog().index().get(offset.0).filter(|it| it.due_ms > now_ms) {
+                // An earlier release would wait for the time in the header.
+                if !cx.io.enabled_features().contains(FrameFeatures::PROMOTED_JOBS) {
+                    return Ok(Outcome::Done(Reply::NeedsFeatures(FrameFeatures::PROMOTED_JOBS)));
+                }
+                self.ledger.defer(cx, &[Entry { due_ms: Entry::PROMOTED, ..entry }])
+            } else if self.leases().is_delayed(offset, cx.now()) {
+                self.ledger.append_end_of_delay(cx, offset)
+            } else {
+                return unchanged;
+            };
+        match appended {
+            JournalAppend::At(at) => {
+                cx.outbox.push(op.id, Output::Held(Reply::Promoted { count: 1 }));
+                self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
+                self.advance(cx, topic);
+                Ok(Outcome::Pending)
+            }
+            JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
+            JournalAppend::Full => Err(self.no_room_for("the new time", CONSEQUENCE)),
+        }
+    }
+
+    /// Holds those of these jobs that could be cancelled now. See `holds.rs`.
+    pub(in crate::partition) fn hold(&mut self, op: &Operation, mut offsets: OrderedSet<u64>) -> Reply {
+        let is_open = |offset| offset >= self.leases().next() || self.leases().can_cancel(offset);
+        offsets.retain(|offset| is_open(Offset(*offset)));
+        Reply::Holding(self.holds.add(op.id.connection, offsets))
+    }
+
+    /// The retries of these failed jobs are in the topic. A reset runs those, so it treats these as cancelled. The jobs
+    /// are in order.
+    pub(in crate::partition) fn mark_retried(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        jobs: impl Iterator<Item = Offset>,
+    ) -> HandlerResult {
+        let is_finished = |job: &Offset| *job < self.next() && self.leases().has_finished(*job..*job + 1);
+        let offsets = Vec::from_iter(jobs.filter(is_finished).take(self.ledger.retries_left(cx)));
+        if offsets.is_empty() {
+            return Ok(Outcome::Done(Reply::Done));
+        }
+        match self.ledger.mark_retried(cx, topic, &offsets) {
+            JournalAppend::At(at) => {
+                cx.outbox.push(op.id, Output::Held(Reply::Done));
+                self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
+                Ok(Outcome::Pending)
+            }
+            JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
+            JournalAppend::Full => Err(self.no_room()),
+        }
+    }
+
     /// The wait of a request for a job that consumers can't get yet. `None`: they can.
-    pub(super) fn await_visible(
+    fn await_visible(
         &self,
         cx: &mut Context,
         topic: &PartitionState,
@@ -113,100 +178,18 @@ impl Queue {
         wait_for_copies(cx, topic, op, job, consequence).map(Some)
     }
 
-    /// What it knows of one job.
-    pub(in crate::partition) fn locate(&self, cx: &Context, topic: &PartitionState, job: Offset) -> JobInQueue {
-        let (backlog, cancellations) = (&self.leases.backlog, self.leases.cancellations());
-        let waiting = backlog.index().get(job.0).and_then(|entry| backlog.state(&entry, cx.io.now().wall_ms));
-        let pending = self.leases.list(job, (0, None), cx.now(), |consumer| self.render_consumer(consumer)).next();
-        let is_cancelled = cancellations.contains(job.0);
-        let stage = match (pending.filter(|pending| pending.offset == job.0), waiting) {
-            // It may be in the reply of a RESERVE that has not seen its headers yet.
-            (Some(_), _) if self.leases.may_be_deferred(job) && !is_cancelled => JobStage::Unseen,
-            (Some(pending), _) if !is_cancelled => JobStage::Pending(pending),
-            (_, Some(WaitingState::Scheduled { at_ms })) => JobStage::Scheduled { at_ms },
-            (_, Some(WaitingState::Blocked)) => JobStage::Blocked { behind: backlog.first_of_key(job).map(|it| it.0) },
-            (_, Some(WaitingState::Ready)) => JobStage::Ready,
-            _ if job >= self.leases.next() && !is_cancelled => JobStage::Unseen,
-            _ if job.0 < self.toml.begins && !is_cancelled => JobStage::Skipped,
-            _ if let Some(done) = self.done.newest_first().find(|done| done.offset == job.0) => {
-                JobStage::Done(done.clone())
-            }
-            _ => {
-                let since_ms = self.toml.created_ms;
-                let producer = dead_letters::producer(&self.journal);
-                let is_in_doubt = job.0 < cancellations.forgotten_below || cancellations.skipped.contains(&job.0);
-                JobStage::Finished {
-                    is_cancelled: (is_cancelled || !is_in_doubt).then_some(is_cancelled),
-                    letters: self.leases.letters_to_search(job).map(|stored| DeadLetterIds {
-                        producer,
-                        stored,
-                        since_ms,
-                    }),
-                }
-            }
-        };
-        JobInQueue { queue: self.full_name.clone(), stage, is_paused: topic.is_paused(&self.name) }
-    }
-
-    /// Whether it has still to deliver this job, or to get its confirmation.
-    pub(in crate::partition) fn owes(&self, topic: &PartitionState, job: Offset) -> bool {
-        let is_waiting = job >= self.leases.next()
-            || self.leases.is_pending(job)
-            || self.leases.backlog.index().get(job.0).is_some();
-        let is_stored = (topic.log.start()..topic.log.next()).contains(&job);
-        self.leases.is_taken(job) || (is_waiting && is_stored && !self.leases.cancellations().contains(job.0))
-    }
-
-    /// How many of these messages it has not finished. They may just have been removed from the log.
-    pub(in crate::partition) fn unfinished_in(&self, topic: &PartitionState, range: Range<Offset>) -> u64 {
-        if self.leases.floor() >= range.end {
-            return 0;
-        }
-        let pending = self.leases.offsets().take_while(|job| *job < range.end).filter(|job| *job >= range.start);
-        let backlog = self.leases.backlog.index().from(range.start.0).take_while(|entry| entry.offset < range.end.0);
-        let counts = topic.log.message_counts().including_removed_from(range.start);
-        let unseen = counts.between(self.leases.next().max(range.start)..range.end);
-        (pending.count() + backlog.filter(|entry| !entry.is_taken()).count()) as u64 + unseen
-    }
-
-    /// Whether none of these jobs can be delivered any more.
-    pub(in crate::partition) fn has_finished(&self, jobs: Range<u64>) -> bool {
-        self.leases.has_finished(jobs)
-    }
-
-    /// The cancellations that it remembers.
-    pub(in crate::partition) fn cancelled(&self) -> impl Iterator<Item = Range<u64>> {
-        self.leases.cancellations().ranges()
-    }
-
-    /// Whether a client has cancelled all these jobs.
-    pub(in crate::partition) fn has_withdrawn(&self, mut jobs: Range<u64>) -> bool {
-        let cancellations = self.leases.cancellations();
-        jobs.all(|job| job < self.toml.begins || (cancellations.contains(job) && !cancellations.is_retried(job)))
-    }
-
-    /// Its escaped name.
-    pub(in crate::partition) fn full_name(&self) -> &str {
-        &self.full_name
-    }
-
     /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
-    pub(super) fn look_for(
-        &mut self,
-        cx: &mut Context,
-        topic: &PartitionState,
-        op: &Operation,
-        last: Offset,
-    ) -> HandlerResult {
-        self.skip_removed(cx, topic, op.id);
-        self.journal.flush(cx, &self.leases);
-        self.look.needed = self.look.needed.max(last + 1);
+    fn look_for(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, last: Offset) -> HandlerResult {
+        self.ledger.skip_removed(cx, topic, op.id);
+        // No delivery follows that would write the record, and a stop would wait for it.
+        self.ledger.flush(cx);
+        self.look_ahead.require(last);
         self.advance(cx, topic);
-        if self.look.is_busy() {
+        if self.look_ahead.is_busy() {
             return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
         }
-        self.look.needed = Offset(0);
-        self.check_no_damage_blocks(topic)?;
+        self.look_ahead.drop_requirement();
+        self.look_ahead.check_no_damage_blocks(topic, self.leases(), &self.name)?;
         cx.memory.check(MemoryCategory::State)?;
         Err(self.no_room())
     }

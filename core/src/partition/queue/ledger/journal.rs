@@ -11,7 +11,7 @@ use super::lease_table::LeaseTable;
 use crate::api::{Level, OperationId};
 use crate::context::Context;
 use crate::format::frame;
-use crate::format::journal::{OffsetRun, encode_confirm};
+use crate::format::journal::{self, OffsetRun, encode_confirm};
 use crate::format::queue_state::{PAGE_ENTRIES, encode_cancellations, encode_checkpoint, encode_page};
 use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
@@ -24,8 +24,10 @@ use alloc::vec::Vec;
 use core::mem;
 
 /// The journal's log, its waiting records and its newest checkpoint.
+///
+/// Invariant: records reach the log in the order in which they took effect. None passes one that waits.
 pub(in crate::partition::queue) struct Journal {
-    pub(crate) driver: Driver,
+    driver: Driver,
     /// Records that have taken effect and are not in the log yet.
     records: VecDeque<WaitingRecord>,
     checkpoint: CheckpointState,
@@ -62,7 +64,7 @@ enum CheckpointState {
     /// `None`: only the list of cancellations is missing, which counts as a page.
     Paging {
         base: Offset,
-        from: Option<u64>,
+        from: Option<Offset>,
     },
     /// The checkpoint, or its last page, has this offset, in the segment with this base offset. It is not durable yet.
     At {
@@ -73,7 +75,7 @@ enum CheckpointState {
 
 impl Journal {
     /// `confirmed`: what the log says of the messages below it.
-    pub(crate) fn new(driver: Driver, confirmed: Offset) -> Journal {
+    pub(super) fn new(driver: Driver, confirmed: Offset) -> Journal {
         let (records, confirmations) = (VecDeque::new(), VecDeque::new());
         Journal {
             driver,
@@ -90,22 +92,26 @@ impl Journal {
         self.driver.log()
     }
 
+    pub(super) fn driver(&mut self) -> &mut Driver {
+        &mut self.driver
+    }
+
     pub(crate) fn confirmed(&self) -> Offset {
         self.confirmed
     }
 
     /// Adds a record. The held reply of `awaited_by` is sent when it is written.
-    pub(crate) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<OperationId>) {
+    pub(super) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<OperationId>) {
         self.records.push_back(WaitingRecord { bytes, awaited_by, ..WaitingRecord::default() });
     }
 
     /// Adds a record with the errors of jobs.
-    pub(crate) fn push_errors(&mut self, bytes: Vec<u8>) {
+    pub(super) fn push_errors(&mut self, bytes: Vec<u8>) {
         self.records.push_back(WaitingRecord { bytes, has_errors: true, ..WaitingRecord::default() });
     }
 
     /// Adds a confirmation for which nobody waits. With it all messages below `floor` are confirmed.
-    pub(crate) fn push_confirm(&mut self, runs: &[OffsetRun], floor: Offset) {
+    pub(super) fn push_confirm(&mut self, runs: &[OffsetRun], floor: Offset) {
         self.records.push_back(WaitingRecord {
             bytes: encode_confirm(runs),
             floor: Some(floor),
@@ -118,20 +124,23 @@ impl Journal {
         self.records.iter().filter_map(|record| record.awaited_by)
     }
 
-    /// Notes that all messages below `floor` are confirmed as soon as the journal is forced up to and including `at`.
-    pub(crate) fn confirmed_below(&mut self, floor: Offset, at: Offset) {
+    /// All messages below `floor` are confirmed as soon as the journal is forced up to and including `at`.
+    pub(super) fn confirmed_below(&mut self, floor: Offset, at: Offset) {
+        debug_assert!(self.confirmations.back().is_none_or(|(last, _)| *last <= at), "confirmations keep their order");
         self.confirmations.push_back((at, floor));
     }
 
     /// No message from `floor` on counts as confirmed any more, whatever earlier records say.
-    pub(crate) fn unconfirm_from(&mut self, floor: Offset) {
+    pub(super) fn unconfirm_from(&mut self, floor: Offset) {
         self.confirmed = self.confirmed.min(floor);
         self.confirmations.iter_mut().for_each(|(_, below)| *below = floor.min(*below));
     }
 
     /// Whether nothing is left to write. A checkpoint that is due does not count if the disk has no space.
     pub(crate) fn is_settled(&self) -> bool {
-        self.records.is_empty() && (self.checkpoint != CheckpointState::Due || !self.log().has_space())
+        let is_written =
+            self.records.is_empty() && (self.checkpoint != CheckpointState::Due || !self.log().has_space());
+        is_written && self.driver.is_settled()
     }
 
     /// Gives the log its segment size, which depends on the settings and on the size of a checkpoint.
@@ -145,21 +154,21 @@ impl Journal {
     }
 
     /// The log has a new segment, which begins with a checkpoint.
-    pub(crate) fn rolled(&mut self) {
+    pub(super) fn rolled(&mut self) {
         self.checkpoint = CheckpointState::Due;
     }
 
     /// Writes the waiting records, as far as the log has space. If the disk is full, the operations that wait for them
     /// are answered anyway: a delivery count that is too low after a restart is better than consumers that get no
     /// messages.
-    pub(crate) fn flush(&mut self, cx: &mut Context, leases: &LeaseTable) {
+    pub(super) fn flush(&mut self, cx: &mut Context, leases: &LeaseTable) {
         if self.checkpoint == CheckpointState::Due {
-            let bytes = encode_checkpoint(&leases.checkpoint(cx.io.now()), leases.backlog.index());
+            let bytes = encode_checkpoint(&leases.checkpoint(cx.io.now()), leases.backlog().index());
             match self.append_now(cx, &bytes) {
                 JournalAppend::At(at) => {
                     // It stands for the confirmations that were waiting or left out. Retention has to learn of them.
-                    self.confirmed_below(leases.floor(), Offset(at));
-                    self.checkpoint_written(cx, Offset(at), bytes.len() as u64, leases.pages_bytes());
+                    self.confirmed_below(leases.floor(), at);
+                    self.checkpoint_written(cx, at, bytes.len() as u64, leases.pages_bytes());
                 }
                 JournalAppend::Later => return,
                 JournalAppend::Full => return self.leave_out(cx),
@@ -168,8 +177,8 @@ impl Journal {
         while let Some(record) = self.records.front() {
             match self.append_now(cx, &record.bytes) {
                 JournalAppend::At(at) => {
-                    self.release_when_written(Offset(at), record.awaited_by);
-                    self.confirmations.extend(record.floor.map(|floor| (Offset(at), floor)));
+                    self.release_when_written(at, record.awaited_by);
+                    self.confirmations.extend(record.floor.map(|floor| (at, floor)));
                 }
                 JournalAppend::Later => return,
                 JournalAppend::Full => return self.leave_out(cx),
@@ -178,43 +187,43 @@ impl Journal {
         }
     }
 
-    /// Writes the next page behind a checkpoint, if one is missing. One at a time, so that clients are served in between.
+    /// Writes the next page after a checkpoint, if one is missing. One at a time, so that clients are served in between.
     #[inline]
-    pub(crate) fn write_page(&mut self, cx: &mut Context, leases: &LeaseTable) {
+    pub(super) fn write_page(&mut self, cx: &mut Context, leases: &LeaseTable) {
         let CheckpointState::Paging { base, from } = self.checkpoint else { return };
         if self.is_behind() || !self.log().has_space() || !cx.is_serving() || self.log().is_deleted() {
             return;
         }
         let (page, next) = match from {
-            Some(from) => encode_page(leases.backlog.index(), leases.errors(), from, cx.io.scaled(PAGE_ENTRIES)),
+            Some(from) => encode_page(leases.backlog().index(), leases.errors(), from.0, cx.io.scaled(PAGE_ENTRIES)),
             None => (encode_cancellations(leases.cancellations()), None),
         };
         let has_more = next.is_some() || (from.is_some() && leases.cancellations().stored_bytes() > 0);
         let JournalAppend::At(at) = self.append_now(cx, &page) else { return };
         self.checkpoint = if has_more {
-            CheckpointState::Paging { base, from: next }
+            CheckpointState::Paging { base, from: next.map(Offset) }
         } else {
-            CheckpointState::At { offset: Offset(at), base }
+            CheckpointState::At { offset: at, base }
         };
         self.pages += u64::from(has_more);
         self.apply_rules(cx);
-        self.log().want_durable(cx, Offset(at));
+        self.log().want_durable(cx, at);
     }
 
     /// Writes the waiting records. If some are left, returns the wait for an operation that would add more: they could
     /// pile up in memory.
-    pub(crate) fn flush_or_wait(&mut self, cx: &mut Context, leases: &LeaseTable) -> Option<Outcome> {
+    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, leases: &LeaseTable) -> Option<Outcome> {
         self.flush(cx, leases);
         (self.is_behind() && self.log().has_space()).then(|| self.wait_for_room(cx))
     }
 
-    pub(crate) fn wait_for_room(&self, cx: &mut Context) -> Outcome {
+    pub(super) fn wait_for_room(&self, cx: &mut Context) -> Outcome {
         cx.pump_soon(self.log().key());
         Outcome::wait([WakeCondition::Room(self.log().key())])
     }
 
     /// Writes a record that has not taken effect yet, unless others have to be written first.
-    pub(crate) fn append(&self, cx: &mut Context, record: &[u8]) -> JournalAppend {
+    pub(super) fn append(&self, cx: &mut Context, record: &[u8]) -> JournalAppend {
         match self.is_behind() {
             true if self.log().has_space() => JournalAppend::Later,
             true => JournalAppend::Full,
@@ -224,7 +233,7 @@ impl Journal {
 
     /// The durable watermark has moved, so the segments before a durable checkpoint can be removed. Returns whether
     /// confirmations have become durable.
-    pub(crate) fn forced(&mut self, cx: &mut Context) -> bool {
+    pub(super) fn forced(&mut self, cx: &mut Context) -> bool {
         let (durable, waiting) = (self.log().durable(), self.confirmations.len());
         while let Some((_, floor)) = self.confirmations.pop_front_if(|(at, _)| *at < durable) {
             self.confirmed = floor;
@@ -259,7 +268,7 @@ impl Journal {
         self.log().want_durable(cx, offset);
         let base = self.log().active_base();
         self.checkpoint = if pages_bytes > 0 {
-            CheckpointState::Paging { base, from: Some(0) }
+            CheckpointState::Paging { base, from: Some(Offset(0)) }
         } else {
             CheckpointState::At { offset, base }
         };
@@ -285,4 +294,10 @@ impl Journal {
         self.awaited_by().for_each(|operation| cx.outbox.push(operation, Output::Release));
         self.records.clear();
     }
+}
+
+/// Combines offsets, which must be in ascending order, into the runs of a record.
+#[inline]
+pub(super) fn runs(offsets: &[Offset]) -> Vec<OffsetRun> {
+    journal::runs(offsets.iter().map(|offset| offset.0))
 }

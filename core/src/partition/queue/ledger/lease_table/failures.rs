@@ -1,10 +1,11 @@
 //! What becomes of a message whose delivery has failed: it waits for a retry, or is given up as a dead letter.
 
+use super::LeaseTable;
 use super::job::{LeaseState, Pending};
-use super::{LeaseTable, error_bytes};
 use crate::format::journal::{PendingDeadLetter, Reason};
 use crate::format::queue_state::Errors;
 use crate::units::{Instant, Offset};
+use alloc::string::String;
 use alloc::vec::Vec;
 
 /// A message that has failed in so many deliveries is reported.
@@ -41,15 +42,23 @@ impl LeaseTable {
 
     /// Why the last deliveries of pending messages have failed.
     pub(crate) fn errors(&self) -> &Errors {
-        &self.errors
+        self.errors.all()
+    }
+
+    /// Why the last delivery of this message has failed.
+    pub(crate) fn error(&self, offset: Offset) -> Option<&str> {
+        self.errors().get(&offset.0).map(String::as_str)
     }
 
     pub(crate) fn set_error(&mut self, offset: Offset, error: &str) {
-        let replaced = self.errors.insert(offset.0, error.into()).map_or(0, |old| error_bytes(&old));
-        self.error_bytes = self.error_bytes + error_bytes(error) - replaced;
+        self.errors.set(offset, error);
     }
 
-    /// Notes that a pending message can't be read. Returns whether this is new, and no part of damage that is known: the
+    pub(crate) fn backoff(&self) -> Backoff {
+        self.backoff
+    }
+
+    /// Remembers that a pending message can't be read. Returns whether this is new, and no part of damage that is known: the
     /// message before it may be damaged too.
     pub(crate) fn mark_damaged(&mut self, offset: Offset) -> bool {
         let is_known = offset > Offset(0) && self.damaged.contains(&(offset - 1));
@@ -62,7 +71,7 @@ impl LeaseTable {
     }
 
     pub(super) fn delayed(&self, now: Instant) -> impl Iterator<Item = &(Instant, Offset)> {
-        self.ready.range((now.after_ns(1), Offset(0))..)
+        self.pending.ready().range((now.after_ns(1), Offset(0))..)
     }
 
     /// A pending message can be delivered from `due` on.
@@ -75,7 +84,7 @@ impl LeaseTable {
     /// Ends the delays of messages below the log's `start`. Until a consumer has their gap, they hold their keys.
     #[inline]
     pub(crate) fn end_delays_below(&mut self, start: Offset, now: Instant) {
-        if self.ready.last().is_none_or(|(due, _)| *due <= now) {
+        if self.pending.ready().last().is_none_or(|(due, _)| *due <= now) {
             return;
         }
         let removed = self.pending.range(..start).map(|(offset, _)| *offset);
@@ -113,7 +122,7 @@ impl LeaseTable {
     }
 
     pub(crate) fn is_dying(&self, offset: Offset) -> bool {
-        self.dying.contains(&offset)
+        self.pending.dying().contains(&offset)
     }
 
     /// The messages on their way to the dead letters.
@@ -122,12 +131,12 @@ impl LeaseTable {
             LeaseState::Dying(dying) => (*offset, dying),
             _ => unreachable!("the set says what the map says"),
         };
-        self.dying.iter().map(dying_of)
+        self.pending.dying().iter().map(dying_of)
     }
 
-    /// Whether one of them was delivered last at this time or earlier.
+    /// Whether a dying message was delivered last at this time or earlier.
     pub(crate) fn has_dying(&self, until: Instant) -> bool {
-        self.dying.iter().any(|offset| self.pending[offset].since <= until)
+        self.pending.dying().iter().any(|offset| self.pending[offset].since <= until)
     }
 
     /// How many messages have become dead letters since the queue was created.

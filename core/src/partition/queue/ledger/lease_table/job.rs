@@ -150,7 +150,7 @@ impl Pending {
         BATCH_FACTOR.saturating_pow(left.try_into().unwrap_or(u32::MAX))
     }
 
-    /// The same for a RESERVE. A CLAIM chooses its messages, so only the limit counts for that.
+    /// The largest batch in which a RESERVE delivers it. A CLAIM chooses its messages, so only the limit counts for that.
     pub(super) fn reserve_max(&self, deliveries_max: Option<u64>) -> u64 {
         let was_unanswered = matches!(self.reason, Reason::Expired | Reason::Disconnected);
         let max = self.batch_max(deliveries_max).min(self.batch_max(was_unanswered.then_some(ALONE_IF_UNANSWERED)));

@@ -7,6 +7,8 @@ use crate::effect::ConnectionId;
 use crate::format::journal::Reason;
 use crate::format::kept_lease::{Holder, KeptLease};
 use crate::operation::Consumer;
+use crate::partition::queue::overdue::Overdue;
+use crate::partition::queue::still_running::StillRunning;
 use crate::units::{Instant, Offset};
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -40,16 +42,16 @@ impl LeaseTable {
 
     /// How many messages this consumer has, or is about to get.
     pub(crate) fn reserved_by(&self, consumer: &Consumer) -> u64 {
-        self.owned.get(consumer).map_or(0, BTreeSet::len) as u64
+        self.pending.owned().get(consumer).map_or(0, BTreeSet::len) as u64
     }
 
     /// The first message that this consumer has, or is about to get.
     pub(crate) fn first_of(&self, consumer: &Consumer) -> Option<Offset> {
-        self.owned.get(consumer)?.first().copied()
+        self.pending.owned().get(consumer)?.first().copied()
     }
 
     pub(crate) fn jobs_of(&self, consumer: &Consumer) -> Vec<Offset> {
-        self.owned.get(consumer).into_iter().flatten().copied().collect()
+        self.pending.owned().get(consumer).into_iter().flatten().copied().collect()
     }
 
     /// Who has a lease for the message.
@@ -89,10 +91,24 @@ impl LeaseTable {
         true
     }
 
+    /// Gives a consumer with a name all jobs that it had before a restart. The journal has only a hash of that name, so
+    /// lists and limits can't count them as its own before a request has named it.
+    #[inline]
+    pub(crate) fn take_up_by_name(&mut self, consumer: &Consumer) {
+        if let Consumer::Named(name) = consumer
+            && self.has_absent_holders()
+        {
+            let holder = Holder::named(name);
+            for job in self.jobs_of(&Consumer::Absent(holder)) {
+                self.take_up(job, holder, consumer.clone());
+            }
+        }
+    }
+
     /// Whether some leases from before the start were not taken up yet.
     pub(crate) fn has_absent_holders(&self) -> bool {
         // They are the last in the order of consumers.
-        matches!(self.owned.keys().next_back(), Some(Consumer::Absent(_)))
+        matches!(self.pending.owned().keys().next_back(), Some(Consumer::Absent(_)))
     }
 
     /// The broker stops, so this consumer may come back for the leases that outlast that.
@@ -102,6 +118,28 @@ impl LeaseTable {
                 self.take_up(offset, kept.holder(), Consumer::Absent(kept.holder()));
             }
         }
+    }
+
+    /// The queue's timeout, which ends a lease however often it is extended.
+    pub(crate) fn timeout_ms(&self) -> Option<u64> {
+        self.pending.timeout_ms()
+    }
+
+    pub(crate) fn overdue(&self) -> &Overdue {
+        &self.overdue
+    }
+
+    pub(crate) fn overdue_mut(&mut self) -> &mut Overdue {
+        &mut self.overdue
+    }
+
+    #[inline]
+    pub(crate) fn still_running(&self) -> &StillRunning {
+        &self.still_running
+    }
+
+    pub(crate) fn still_running_mut(&mut self) -> &mut StillRunning {
+        &mut self.still_running
     }
 
     /// Ends a lease. The message can be delivered again from `due` on. If it was delivered often enough, it becomes a dead
@@ -139,17 +177,19 @@ impl LeaseTable {
         self.overdue.forget_ended(now);
         self.still_running.forget_ended(now);
         let mut timed_out = Vec::new();
-        while let Some((until, offset)) = self.lease_ends.first().copied().filter(|(until, _)| *until <= now) {
+        while let Some((until, offset)) = self.pending.lease_ends().first().copied().filter(|(until, _)| *until <= now)
+        {
             let pending = &self.pending[&offset];
             assert_eq!(
-                pending.state.end(self.timeout_ms),
+                pending.state.end(self.pending.timeout_ms()),
                 Some(until),
                 "only the current lease of a message expires (P15)"
             );
             if let Pending { since, state: LeaseState::Leased { consumer, .. }, .. } = pending {
                 self.overdue.add_expired_lease(consumer, until.ms_since(*since), now);
             }
-            match pending.state.delivery().filter(|_| pending.state.deadline(self.timeout_ms) == Some(until)) {
+            match pending.state.delivery().filter(|_| pending.state.deadline(self.pending.timeout_ms()) == Some(until))
+            {
                 Some(Delivery { size, .. }) => {
                     self.time_out(offset, until, size, deliveries_max);
                     timed_out.push(TimedOut { offset, had_company: size > 1 });
@@ -186,7 +226,8 @@ impl LeaseTable {
             LeaseState::Reading { by, claim: None, .. } => by.connection == connection,
             _ => false,
         };
-        for offset in self.owned.get(consumer).into_iter().flatten().copied().filter(is_being_read).collect::<Vec<_>>()
+        for offset in
+            self.pending.owned().get(consumer).into_iter().flatten().copied().filter(is_being_read).collect::<Vec<_>>()
         {
             self.put_back(offset, Instant::ZERO, |_| true);
         }
@@ -196,7 +237,7 @@ impl LeaseTable {
     /// Ends the leases of a consumer that is gone.
     pub(crate) fn give_back_all(&mut self, consumer: &Consumer, now: Instant, deliveries_max: Option<u64>) {
         self.overdue.count_answers(consumer, u64::MAX);
-        for offset in self.owned.get(consumer).cloned().unwrap_or_default() {
+        for offset in self.pending.owned().get(consumer).cloned().unwrap_or_default() {
             if let Some(holder) = self.holder(offset) {
                 assert!(holder == consumer, "a consumer that leaves ends only its own leases (P15)");
                 self.give_back(offset, now, Reason::Disconnected, deliveries_max);
@@ -207,7 +248,8 @@ impl LeaseTable {
     /// The next time at which a lease expires or a message becomes due.
     pub(crate) fn next_change(&self, now: Instant) -> Option<Instant> {
         // Messages that are due already wait for a consumer, not for a time.
-        let times = [self.lease_ends.first(), self.delayed(now).next()].into_iter().flatten().map(|(at, _)| *at);
+        let times =
+            [self.pending.lease_ends().first(), self.delayed(now).next()].into_iter().flatten().map(|(at, _)| *at);
         times.chain(self.still_running.next_end()).min()
     }
 

@@ -23,12 +23,12 @@ impl LeaseTable {
         QueueStatus {
             confirmed: self.floor().0,
             next: self.next.0,
-            ready: (self.ready.len() - delayed - lost_ready.len()) as u64,
-            reserved: (self.pending.len() - self.ready.len() - self.dying.len()) as u64,
+            ready: (self.pending.ready().len() - delayed - lost_ready.len()) as u64,
+            reserved: (self.pending.len() - self.pending.ready().len() - self.pending.dying().len()) as u64,
             pending: self.pending(),
-            consumers: self.owned.len() as u64,
+            consumers: self.pending.owned().len() as u64,
             delayed: (delayed - lost_delayed.len()) as u64,
-            dying: self.dying.len() as u64,
+            dying: self.pending.dying().len() as u64,
             damaged: self.damaged.range(start..).count() as u64,
             ..QueueStatus::default()
         }
@@ -49,7 +49,8 @@ impl LeaseTable {
         self.pending.range(from..).filter(is_meant).map(move |(offset, pending)| {
             let state = match &pending.state {
                 LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
-                    let ((connection, peer), end) = (render_consumer(consumer), pending.state.end(self.timeout_ms));
+                    let ((connection, peer), end) =
+                        (render_consumer(consumer), pending.state.end(self.pending.timeout_ms()));
                     PendingState::Reserved { connection, peer, left_ms: now.ms_until(end.unwrap_or(Instant::NEVER)) }
                 }
                 LeaseState::Ready { due } => PendingState::Ready { due_ms: now.ms_until(*due) },
@@ -61,7 +62,7 @@ impl LeaseTable {
                 deliveries: pending.deliveries
                     + u32::from(matches!(pending.state, LeaseState::Reading { claim: None, .. })),
                 idle_ms: now.ms_since(pending.since),
-                error: self.errors.get(&offset.0).cloned(),
+                error: self.error(*offset).map(String::from),
                 state,
                 run: self.run_time(pending, now),
             }
@@ -70,7 +71,7 @@ impl LeaseTable {
 
     /// How long each message has been with its consumer.
     pub(crate) fn running(&self, now: Instant) -> impl Iterator<Item = RunTime> {
-        self.lease_ends.iter().filter_map(move |(_, offset)| self.run_time(&self.pending[offset], now))
+        self.pending.lease_ends().iter().filter_map(move |(_, offset)| self.run_time(&self.pending[offset], now))
     }
 
     fn run_time(&self, pending: &Pending, now: Instant) -> Option<RunTime> {
@@ -94,10 +95,15 @@ impl LeaseTable {
             }
             status
         };
-        let mut free = self.ready.iter().map(|(_, offset)| *offset).chain(self.dying.iter().copied());
-        let free = (!self.ready.is_empty() || !self.dying.is_empty()).then(|| status((0, String::new()), &mut free));
-        let owned =
-            self.owned.iter().map(|(owner, offsets)| status(render_consumer(owner), &mut offsets.iter().copied()));
+        let mut free =
+            self.pending.ready().iter().map(|(_, offset)| *offset).chain(self.pending.dying().iter().copied());
+        let free = (!self.pending.ready().is_empty() || !self.pending.dying().is_empty())
+            .then(|| status((0, String::new()), &mut free));
+        let owned = self
+            .pending
+            .owned()
+            .iter()
+            .map(|(owner, offsets)| status(render_consumer(owner), &mut offsets.iter().copied()));
         free.into_iter().chain(owned).collect()
     }
 }

@@ -13,37 +13,51 @@
 //! | pending and ready | delivered again when it is due |
 //! | pending and dying | on its way to the dead letters |
 //! | from `next` on | not delivered yet |
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `job.rs` | the state of one pending message |
+//! | `pending.rs`, `errors.rs` | all pending messages with their indexes, and their errors |
+//! | `taking.rs` | takes messages for a RESERVE or a CLAIM |
+//! | `leases.rs` | extends and ends leases |
+//! | `failures.rs` | delays retries, and gives messages up |
+//! | `lists.rs` | counts and lists the pending messages |
 
+mod errors;
 mod failures;
 mod job;
 mod leases;
 mod lists;
+mod pending;
 mod taking;
 
 pub(in crate::partition::queue) use failures::Backoff;
 pub(in crate::partition::queue) use job::Delivery;
-pub(in crate::partition::queue) use leases::{EndedLease, TimedOut};
+pub(super) use leases::{EndedLease, TimedOut};
 pub(in crate::partition::queue) use taking::{QueueLimits, Reader, TakenMessage};
 
+use super::journal::runs;
 use crate::api::OperationId;
 use crate::budget::account::{Account, Reservation};
 use crate::event::Now;
 use crate::format::backlog::Entry;
 use crate::format::cancellations::Cancellations;
-use crate::format::journal::{self, JournalState, OffsetRun, PendingMessage, Reason};
+use crate::format::journal::{JournalState, OffsetRun, PendingMessage, Reason};
 use crate::format::kept_lease::KeptLease;
-use crate::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
+use crate::format::queue_state::{ENTRY_BYTES, QueueState};
 use crate::operation::Consumer;
 use crate::partition::queue::backlog::Backlog;
 use crate::partition::queue::overdue::Overdue;
 use crate::partition::queue::run_times::RunTimes;
 use crate::partition::queue::still_running::StillRunning;
 use crate::units::{Instant, Offset};
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::ops::Range;
+use errors::JobErrors;
 use failures::FAILING_DELIVERIES;
 use job::{LeaseState, Pending};
+use pending::PendingJobs;
 
 /// What is known of a message that was just finished.
 pub(in crate::partition::queue) struct LastRun {
@@ -52,56 +66,50 @@ pub(in crate::partition::queue) struct LastRun {
     pub(crate) began: Option<Instant>,
 }
 
-/// A work queue. The module documentation explains the states of a message. The sets are indexes of `pending`.
+/// The state of every message of one queue. The module's documentation lists the states.
+///
+/// Invariant: a message has one state, and only messages below `next` are pending.
+///
+/// The methods by which a message leaves the table are `pub(super)`. So only the [`Ledger`](super::Ledger) can call
+/// them, which records each such change in the journal.
 #[derive(Debug, Default)]
 pub(in crate::partition::queue) struct LeaseTable {
     next: Offset,
-    pending: BTreeMap<Offset, Pending>,
-    lease_ends: BTreeSet<(Instant, Offset)>,
-    owned: BTreeMap<Consumer, BTreeSet<Offset>>,
-    ready: BTreeSet<(Instant, Offset)>,
-    dying: BTreeSet<Offset>,
-    /// The pending messages that could not be read at the last attempt.
-    damaged: BTreeSet<Offset>,
-    /// The sequence of the next dead letter.
-    sequence: u32,
-    pub(crate) backlog: Backlog,
-    pub(crate) backoff: Backoff,
-    /// The keys of `lease_ends` depend on it.
-    timeout_ms: Option<u64>,
-    run_times: RunTimes,
-    /// No message from this offset on has become a dead letter.
-    failed_below: Offset,
-    pub(crate) overdue: Overdue,
-    pub(crate) still_running: StillRunning,
-    ended_leases: Vec<EndedLease>,
-    /// The pending messages that have failed [`FAILING_DELIVERIES`] times.
-    failing: BTreeSet<Offset>,
-    errors: Errors,
-    error_bytes: u64,
+    pending: PendingJobs,
+    /// What the pending messages and their errors take of the memory.
+    memory: Reservation,
+    backlog: Backlog,
     cancellations: Cancellations,
     cancellations_memory: Reservation,
-    /// What the pending messages take of the memory.
-    memory: Reservation,
+
+    backoff: Backoff,
+    errors: JobErrors,
+    /// The pending messages that could not be read at the last attempt.
+    damaged: BTreeSet<Offset>,
+    /// The pending messages that have failed [`FAILING_DELIVERIES`] times.
+    failing: BTreeSet<Offset>,
+    /// The sequence of the next dead letter.
+    sequence: u32,
+    /// No message from this offset on has become a dead letter.
+    failed_below: Offset,
+
+    ended_leases: Vec<EndedLease>,
+    run_times: RunTimes,
+    overdue: Overdue,
+    still_running: StillRunning,
 }
 
 /// The memory for a pending message (P13).
 const PENDING_BYTES: u64 = 192;
 
-fn error_bytes(error: &str) -> u64 {
-    error.len() as u64 + 64
-}
-
 impl LeaseTable {
     /// Creates the state from the journal. The leases that it has kept begin anew, because nobody could extend them
     /// meanwhile. No lease is longer than `lease_ms_max`, and no message waits for longer than `delay_ms_max`.
-    pub(crate) fn recovered(state: QueueState, now: Now, lease_ms_max: u64, delay_ms_max: u64) -> LeaseTable {
+    pub(super) fn recovered(state: QueueState, now: Now, lease_ms_max: u64, delay_ms_max: u64) -> LeaseTable {
         let QueueState { replayed, backlog, errors, cancellations, .. } = state;
         let mut leases =
             LeaseTable { next: Offset(replayed.next), sequence: replayed.sequence, ..LeaseTable::default() };
-        (leases.backlog, leases.error_bytes) =
-            (Backlog::recovered(backlog), errors.values().map(|it| error_bytes(it)).sum());
-        leases.errors = errors;
+        (leases.backlog, leases.errors) = (Backlog::recovered(backlog), JobErrors::recovered(errors));
         if replayed.sequence > 0 {
             leases.failed_below = leases.next;
         }
@@ -131,21 +139,27 @@ impl LeaseTable {
     }
 
     /// Counts the pending messages in this account.
-    pub(crate) fn join(&mut self, account: &Account) {
+    pub(super) fn join(&mut self, account: &Account) {
         self.memory.join(account);
         self.backlog.join(account);
         self.still_running.join(account);
         self.cancellations_memory.join(account);
     }
 
+    /// The timeout also holds for the messages that consumers have already.
+    pub(crate) fn apply_settings(&mut self, timeout_ms: Option<u64>, backoff: Backoff) {
+        self.pending.set_timeout(timeout_ms);
+        self.backoff = backoff;
+    }
+
     /// The state that must survive a restart.
-    pub(crate) fn checkpoint(&self, now: Now) -> JournalState {
-        debug_assert!(self.are_indexes_exact(), "each pending message is in the index of its state alone");
+    pub(super) fn checkpoint(&self, now: Now) -> JournalState {
+        debug_assert!(self.pending.are_indexes_exact(), "each pending message is in the index of its state alone");
         let kept = |pending: &Pending| {
             let dying = if let LeaseState::Dying(dying) = pending.state { Some(dying) } else { None };
             PendingMessage { deliveries: pending.deliveries, due_ms: pending.stored_due_ms(now), delay_ms: 0, dying }
         };
-        let pending = self.pending.iter().map(|(offset, pending)| (offset.0, kept(pending))).collect();
+        let pending = self.pending.by_offset().iter().map(|(offset, pending)| (offset.0, kept(pending))).collect();
         JournalState { next: self.next.0, pending, sequence: self.sequence }
     }
 
@@ -156,13 +170,13 @@ impl LeaseTable {
 
     /// Every message below this offset is confirmed, or no longer in the log.
     pub(crate) fn floor(&self) -> Offset {
-        let pending = self.pending.keys().next().copied().unwrap_or(self.next);
+        let pending = self.pending.by_offset().keys().next().copied().unwrap_or(self.next);
         self.backlog.index().first().map_or(pending, |first| pending.min(Offset(first)))
     }
 
     /// The offsets of all pending messages, in order.
     pub(crate) fn offsets(&self) -> impl Iterator<Item = Offset> + '_ {
-        self.pending.keys().copied()
+        self.pending.by_offset().keys().copied()
     }
 
     /// How many messages are pending.
@@ -172,16 +186,16 @@ impl LeaseTable {
 
     /// How many messages consumers have, with those that are dying.
     pub(crate) fn held(&self) -> u64 {
-        (self.pending.len() - self.ready.len()) as u64
+        (self.pending.len() - self.pending.ready().len()) as u64
     }
 
-    /// The same without those that are dying.
+    /// How many messages consumers have, or are about to get.
     pub(crate) fn at_consumers(&self) -> u64 {
-        self.held() - self.dying.len() as u64
+        self.held() - self.pending.dying().len() as u64
     }
 
     pub(crate) fn is_pending(&self, offset: Offset) -> bool {
-        self.pending.contains_key(&offset)
+        self.pending.by_offset().contains_key(&offset)
     }
 
     /// Whether a consumer has the message, or is about to get it.
@@ -189,8 +203,24 @@ impl LeaseTable {
         self.pending.get(&offset).is_some_and(|pending| pending.state.consumer().is_some())
     }
 
+    #[inline]
+    pub(crate) fn backlog(&self) -> &Backlog {
+        &self.backlog
+    }
+
+    /// Makes the earliest scheduled message of the backlog due, if its time has come. Returns whether it has.
+    pub(crate) fn promote_next(&mut self, now_ms: i64) -> bool {
+        self.backlog.promote(now_ms)
+    }
+
+    /// Frees the keys of the messages whose confirmations lie below `durable` in the journal. Returns whether it may
+    /// have freed one.
+    pub(super) fn free_keys(&mut self, durable: Offset) -> bool {
+        self.backlog.forced(durable)
+    }
+
     /// Puts the next message, or a pending one, into the backlog.
-    pub(crate) fn defer(&mut self, entry: Entry) {
+    pub(super) fn defer(&mut self, entry: Entry) {
         if entry.offset < self.next.0 {
             self.finish(Offset(entry.offset));
         }
@@ -199,7 +229,7 @@ impl LeaseTable {
     }
 
     /// Makes messages of the backlog pending, until [`LeaseTable::take`] finds `max`. Returns their offsets, in order.
-    pub(crate) fn take_from_backlog(&mut self, max: u64, bounds: QueueLimits, now: Instant) -> Vec<u64> {
+    pub(super) fn take_from_backlog(&mut self, max: u64, bounds: QueueLimits, now: Instant) -> Vec<Offset> {
         let due = self.due(bounds.worker, now).take(max as usize).count() as u64;
         let count = (max - due).min(self.room_for_new(bounds)).min(bounds.held_max.saturating_sub(self.held() + due));
         let mut offsets = Vec::new();
@@ -208,7 +238,7 @@ impl LeaseTable {
             let Some((offset, is_promoted)) = self.backlog.take() else { break };
             let state = LeaseState::Ready { due: Instant(due).min(now) };
             self.insert(offset, Pending { is_promoted, ..Pending::new(now, state) });
-            offsets.push(offset.0);
+            offsets.push(offset);
         }
         offsets.sort_unstable();
         offsets
@@ -218,7 +248,7 @@ impl LeaseTable {
         self.pending.get(&offset).is_some_and(|pending| pending.is_promoted)
     }
 
-    /// Whether it is pending, but goes to the backlog if it turns out to be scheduled.
+    /// Whether the message is pending, but goes to the backlog if it turns out to be scheduled.
     pub(crate) fn may_be_deferred(&self, offset: Offset) -> bool {
         self.pending.get(&offset).is_some_and(|pending| {
             let is_new = pending.deliveries == 0 && pending.reason == Reason::Restarted;
@@ -238,21 +268,22 @@ impl LeaseTable {
         &self.cancellations
     }
 
-    pub(crate) fn change_cancellations(&mut self, change: impl FnOnce(&mut Cancellations)) {
+    pub(super) fn change_cancellations(&mut self, change: impl FnOnce(&mut Cancellations)) {
         change(&mut self.cancellations);
         self.cancellations_memory.set(self.cancellations.memory());
     }
 
     /// Whether none of these messages can be delivered any more.
-    pub(crate) fn has_finished(&self, Range { start, end }: Range<u64>) -> bool {
-        let is_pending = self.pending.range(Offset(start)..Offset(end)).next().is_some();
-        let is_in_backlog = self.backlog.index().from(start).next().is_some_and(|entry| entry.offset < end);
-        end <= self.next.0 && !is_pending && !is_in_backlog
+    pub(crate) fn has_finished(&self, Range { start, end }: Range<Offset>) -> bool {
+        let is_pending = self.pending.range(start..end).next().is_some();
+        let is_in_backlog = self.backlog.index().from(start.0).next().is_some_and(|entry| entry.offset < end.0);
+        end <= self.next && !is_pending && !is_in_backlog
     }
 
     /// No message from this offset on was delivered, and all before it were. Those below `kept_below` stay pending.
-    pub(crate) fn move_to(&mut self, next: Offset, kept_below: Offset) {
-        while let Some(offset) = self.pending.keys().next_back().copied().filter(|last| *last >= kept_below) {
+    pub(super) fn move_to(&mut self, next: Offset, kept_below: Offset) {
+        while let Some(offset) = self.pending.by_offset().keys().next_back().copied().filter(|last| *last >= kept_below)
+        {
             self.finish(offset);
         }
         assert!(self.pending.range(next..).next().is_none(), "no message is both pending and new (P15)");
@@ -262,16 +293,18 @@ impl LeaseTable {
 
     /// These messages are no longer in the log. Removes them from the queue too, and returns those that were removed,
     /// including messages that were never delivered. Those that a consumer has, or that another operation reads, stay.
-    pub(crate) fn gone(&mut self, offsets: Range<Offset>, operation: OperationId) -> Vec<OffsetRun> {
+    pub(super) fn gone(&mut self, offsets: Range<Offset>, operation: OperationId) -> Vec<OffsetRun> {
         let is_lost = |pending: &Pending| match &pending.state {
             LeaseState::Reading { by, .. } => *by == operation,
             LeaseState::Ready { .. } => true,
             LeaseState::Leased { .. } | LeaseState::Dying(_) => false,
         };
         let lost = self.pending.range(offsets.clone()).filter(|(_, pending)| is_lost(pending));
-        let lost: Vec<u64> = lost.map(|(offset, _)| offset.0).collect();
-        lost.iter().for_each(|offset| self.finish(Offset(*offset)));
-        let mut gone = journal::runs(lost);
+        let lost: Vec<Offset> = lost.map(|(offset, _)| *offset).collect();
+        for offset in &lost {
+            self.finish(*offset);
+        }
+        let mut gone = runs(&lost);
         if offsets.contains(&self.next) {
             gone.extend(self.skip_to(offsets.end));
         }
@@ -279,7 +312,7 @@ impl LeaseTable {
     }
 
     /// The offsets from `next` up to `end` have no messages. Returns them.
-    pub(crate) fn skip_to(&mut self, end: Offset) -> Vec<OffsetRun> {
+    pub(super) fn skip_to(&mut self, end: Offset) -> Vec<OffsetRun> {
         let mut runs = Vec::new();
         // There can be very many, so use as few runs as possible.
         while self.next < end {
@@ -290,16 +323,37 @@ impl LeaseTable {
         runs
     }
 
+    /// Finishes the messages that a consumer has confirmed with this record of the journal. `on_done` gets each that was
+    /// pending.
+    #[inline]
+    pub(super) fn confirm(
+        &mut self,
+        offsets: &[Offset],
+        record: Offset,
+        now: Instant,
+        mut on_done: impl FnMut(Offset, LastRun),
+    ) {
+        // One run time stands for all, because a consumer mostly confirms what it has got together.
+        if let Some(delivery) = offsets.first().and_then(|first| self.pending.get(first)?.state.delivery()) {
+            self.run_times.add_run_time(now.ms_since(delivery.at));
+        }
+        for offset in offsets {
+            if let Some(last_run) = self.finish_by(*offset, Some(record)) {
+                on_done(*offset, last_run);
+            }
+        }
+    }
+
     /// The message is confirmed, or no longer in the log. It is never delivered again.
-    pub(crate) fn finish(&mut self, offset: Offset) {
+    pub(super) fn finish(&mut self, offset: Offset) {
         self.finish_by(offset, None);
     }
 
-    /// The same. `record`: the message's key goes on only when this record of the journal is forced.
+    /// Finishes a message, and returns its last run. `record`: the message's key goes on only when this record of the journal is forced.
     #[inline]
-    pub(crate) fn finish_by(&mut self, offset: Offset, record: Option<Offset>) -> Option<LastRun> {
+    pub(super) fn finish_by(&mut self, offset: Offset, record: Option<Offset>) -> Option<LastRun> {
         self.backlog.finish(offset, record);
-        self.error_bytes -= self.errors.remove(&offset.0).map_or(0, |error| error_bytes(&error));
+        self.errors.remove(offset);
         self.damaged.remove(&offset);
         let Pending { deliveries, state, .. } = self.remove(offset)?;
         if deliveries >= FAILING_DELIVERIES {
@@ -311,88 +365,24 @@ impl LeaseTable {
     }
 
     /// As [`PendingMessage::due_ms`]. `None`: the message is not pending.
-    pub(crate) fn stored_due_ms(&self, offset: Offset, now: Now) -> Option<i64> {
+    pub(super) fn stored_due_ms(&self, offset: Offset, now: Now) -> Option<i64> {
         Some(self.pending.get(&offset)?.stored_due_ms(now))
     }
 
-    /// It also holds for the messages that consumers have already.
-    pub(crate) fn set_timeout(&mut self, timeout_ms: Option<u64>) {
-        if core::mem::replace(&mut self.timeout_ms, timeout_ms) != timeout_ms {
-            let end_of = |offset| self.pending[&offset].state.end(timeout_ms).expect("it has a lease");
-            self.lease_ends = self.lease_ends.iter().map(|&(_, offset)| (end_of(offset), offset)).collect();
-        }
-    }
-
-    /// Call this before a consumer finishes a message.
-    #[inline]
-    pub(crate) fn note_run_time(&mut self, offset: Offset, now: Instant) {
-        if let Some(delivery) = self.pending.get(&offset).and_then(|pending| pending.state.delivery()) {
-            self.run_times.add_run_time(now.ms_since(delivery.at));
-        }
-    }
-
     /// What the backlog, the errors and the cancellations take in the journal, roughly.
-    pub(crate) fn pages_bytes(&self) -> u64 {
-        self.backlog.index().len() * ENTRY_BYTES + self.error_bytes + self.cancellations.stored_bytes()
-    }
-
-    /// Whether each index has exactly the pending messages in its state.
-    fn are_indexes_exact(&self) -> bool {
-        let mut leased = 0;
-        for (offset, Pending { state, .. }) in &self.pending {
-            let is_indexed = match state {
-                LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
-                    self.owned.get(consumer).is_some_and(|owned| owned.contains(offset))
-                }
-                LeaseState::Ready { due } => self.ready.contains(&(*due, *offset)),
-                LeaseState::Dying(_) => self.dying.contains(offset),
-            };
-            if !is_indexed
-                || state.end(self.timeout_ms).is_some_and(|until| !self.lease_ends.contains(&(until, *offset)))
-            {
-                return false;
-            }
-            leased += usize::from(state.lease().is_some());
-        }
-        let owned: usize = self.owned.values().map(BTreeSet::len).sum();
-        leased == self.lease_ends.len() && owned + self.ready.len() + self.dying.len() == self.pending.len()
+    pub(super) fn pages_bytes(&self) -> u64 {
+        self.backlog.index().len() * ENTRY_BYTES + self.errors.bytes() + self.cancellations.stored_bytes()
     }
 
     fn insert(&mut self, offset: Offset, pending: Pending) {
-        let is_new = match &pending.state {
-            LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
-                match self.owned.get_mut(consumer) {
-                    Some(owned) => owned.insert(offset),
-                    None => self.owned.insert(consumer.clone(), BTreeSet::from([offset])).is_none(),
-                }
-            }
-            LeaseState::Ready { due } => self.ready.insert((*due, offset)),
-            LeaseState::Dying(_) => self.dying.insert(offset),
-        };
-        debug_assert!(is_new, "a message that is not pending is in no index");
-        if let Some(until) = pending.state.end(self.timeout_ms) {
-            self.lease_ends.insert((until, offset));
-        }
-        let before = self.pending.insert(offset, pending);
-        assert!(before.is_none() && offset < self.next, "a message has one state");
-        self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
+        assert!(offset < self.next, "a message has one state");
+        self.pending.insert(offset, pending);
+        self.memory.set(self.pending() * PENDING_BYTES + self.errors.bytes());
     }
 
     fn remove(&mut self, offset: Offset) -> Option<Pending> {
-        let pending = self.pending.remove(&offset)?;
-        self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
-        match &pending.state {
-            LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
-                let owned = self.owned.get_mut(consumer).expect("the sets say what the map says");
-                owned.remove(&offset) && owned.is_empty() && self.owned.remove(consumer).is_some()
-            }
-            LeaseState::Ready { due } => self.ready.remove(&(*due, offset)),
-            LeaseState::Dying(_) => self.dying.remove(&offset),
-        };
-        if let Some(until) = pending.state.end(self.timeout_ms) {
-            let had_lease = self.lease_ends.remove(&(until, offset));
-            debug_assert!(had_lease, "every lease can expire (P15)");
-        }
+        let pending = self.pending.remove(offset)?;
+        self.memory.set(self.pending() * PENDING_BYTES + self.errors.bytes());
         Some(pending)
     }
 }

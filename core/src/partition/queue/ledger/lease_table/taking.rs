@@ -50,13 +50,13 @@ impl LeaseTable {
     /// Whether a message that was given back is due for this worker.
     #[inline]
     pub(crate) fn has_due(&self, worker: Option<u64>, now: Instant) -> bool {
-        !self.ready.is_empty() && self.due(worker, now).next().is_some()
+        !self.pending.ready().is_empty() && self.due(worker, now).next().is_some()
     }
 
-    /// Those messages, in the order in which they are delivered.
+    /// The messages that were given back and are due for this worker, in the order in which they are delivered.
     #[inline]
     pub(super) fn due(&self, worker: Option<u64>, now: Instant) -> impl Iterator<Item = Offset> {
-        let due = self.ready.iter().take_while(move |(due, _)| *due <= now).map(|(_, offset)| *offset);
+        let due = self.pending.ready().iter().take_while(move |(due, _)| *due <= now).map(|(_, offset)| *offset);
         due.filter(move |offset| self.still_running.get(worker, *offset).is_none())
     }
 
@@ -67,7 +67,7 @@ impl LeaseTable {
 
     /// The message that is delivered again next. Dead letters that wait for their topic don't hold it back.
     fn next_again(&self, bounds: QueueLimits, now: Instant) -> Option<Offset> {
-        if self.ready.is_empty() || self.at_consumers() >= bounds.held_max {
+        if self.pending.ready().is_empty() || self.at_consumers() >= bounds.held_max {
             return None;
         }
         self.due(bounds.worker, now).next()
@@ -112,7 +112,7 @@ impl LeaseTable {
 
     /// Whether a consumer that claims its own messages from this offset on gets the first one alone.
     pub(crate) fn is_claimed_alone(&self, consumer: &Consumer, from: Offset, deliveries_max: Option<u64>) -> bool {
-        let Some(owned) = self.owned.get(consumer) else { return false };
+        let Some(owned) = self.pending.owned().get(consumer) else { return false };
         let first = owned.range(from..).map(|offset| &self.pending[offset]).find(|it| !it.is_exhausted(deliveries_max));
         first.is_some_and(|first| first.batch_max(deliveries_max) == 1)
     }
@@ -165,7 +165,7 @@ impl LeaseTable {
             };
             is_free && now.ms_since(pending.since) >= claim.idle_ms
         };
-        let named = claim.only.iter().filter_map(|offset| self.pending.get_key_value(&Offset(*offset)));
+        let named = claim.only.iter().filter_map(|offset| self.pending.by_offset().get_key_value(&Offset(*offset)));
         let all = self.pending.range(Offset(claim.from)..).filter(|_| claim.only.is_empty());
         let (mut chosen, mut count, mut max) = (Vec::new(), 0, claim.max);
         for (offset, pending) in named.chain(all).filter(|(_, pending)| is_claimable(pending)) {
@@ -237,11 +237,11 @@ impl LeaseTable {
 
     /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
     pub(crate) fn deliver(&mut self, offset: Offset, delivery: Delivery, lease_ms: u64) {
-        self.lease_counting(offset, delivery, lease_ms, 1);
+        self.pending.begin_lease(offset, delivery, lease_ms, 1);
         self.damaged.remove(&offset);
     }
 
-    /// The same for a claim that counts no delivery. Redis's consumers extend their leases in this way, so it neither
+    /// Ends the read of a claim that counts no delivery. Redis's consumers extend their leases in this way, so it neither
     /// restarts the timeout nor takes a message back after it. Returns whether the consumer has got it.
     pub(crate) fn reassign(&mut self, offset: Offset, now: Instant, size: u32, kept: Option<KeptLease>) -> bool {
         let Pending { state: LeaseState::Reading { claim: Some(claim), .. }, has_timed_out, .. } =
@@ -256,23 +256,8 @@ impl LeaseTable {
         let before = claim.before.clone();
         let delivery = Delivery { kept, ..before.state.delivery().unwrap_or(Delivery::new(now, size)) };
         self.remember_ended_lease(offset, &before, true);
-        self.lease_counting(offset, delivery, 0, 0);
+        self.pending.begin_lease(offset, delivery, 0, 0);
         true
-    }
-
-    fn lease_counting(&mut self, offset: Offset, delivery: Delivery, lease_ms: u64, deliveries: u32) {
-        let pending = self.pending.get_mut(&offset).expect("it is being read");
-        (pending.deliveries, pending.has_timed_out) = (pending.deliveries.saturating_add(deliveries), false);
-        let LeaseState::Reading { consumer, claim, .. } = &pending.state else {
-            panic!("offset {offset} is not being read")
-        };
-        let until = claim.as_ref().map_or(delivery.at.after_ms(lease_ms), |claim| claim.until);
-        match claim {
-            Some(_) => _ = self.lease_ends.remove(&(until, offset)),
-            None => pending.since = delivery.at,
-        }
-        pending.state = LeaseState::Leased { consumer: consumer.clone(), until, delivery };
-        self.lease_ends.insert((pending.state.end(self.timeout_ms).expect("it has a lease"), offset));
     }
 
     /// The message is not delivered after all. One that was claimed goes back to whoever had it, if `is_there` says that he

@@ -62,11 +62,14 @@ fn p15_a_message_is_read_for_one_operation_at_a_time() {
 fn p15_a_claim_that_delivers_nothing_changes_nothing() {
     let mut leases = reading(1);
     leases.deliver(Offset(0), alone_at(0), 99);
-    let before = leases.pending.clone();
+    let before = leases.pending.by_offset().clone();
     claim(&mut leases, 2, &[]);
     assert!(leases.is_unconfirmed(Offset(0)), "the first consumer may still finish it");
     leases.put_back(Offset(0), Instant(7), |_| true);
-    assert_eq!((&leases.pending, leases.lease_ends.len(), leases.reserved_by(&consumer(2))), (&before, 1, 0));
+    assert_eq!(
+        (leases.pending.by_offset(), leases.pending.lease_ends().len(), leases.reserved_by(&consumer(2))),
+        (&before, 1, 0)
+    );
 
     claim(&mut leases, 2, &[]);
     leases.put_back(Offset(0), Instant(7), |_| false);

@@ -15,6 +15,8 @@ const MEMBERS_MAX: usize = 1000;
 const MEMBER_BYTES: u64 = 400;
 
 /// The named Redis consumers of one work queue.
+///
+/// Invariant: there are at most [`MEMBERS_MAX`].
 pub(super) struct NamedConsumers {
     seen: OrderedMap<Rc<str>, Instant>,
     memory: Reservation,
@@ -29,7 +31,7 @@ impl NamedConsumers {
         self.seen.contains_key(name)
     }
 
-    /// Notes that a consumer is active now.
+    /// Records that a consumer is active now.
     pub(super) fn see(&mut self, cx: &Context, name: Rc<str>) {
         if !self.has(&name) && (self.seen.len() >= MEMBERS_MAX || cx.memory.is_full(MemoryCategory::State)) {
             let Some(oldest) = self.seen.iter().min_by_key(|(_, seen)| **seen).map(|(name, _)| name.clone()) else {
@@ -38,6 +40,7 @@ impl NamedConsumers {
             self.seen.remove(&oldest);
         }
         self.seen.insert(name, cx.now());
+        debug_assert!(self.seen.len() <= MEMBERS_MAX, "the list is bounded (P13)");
         self.memory.set(self.seen.len() as u64 * MEMBER_BYTES);
     }
 

@@ -3,7 +3,7 @@
 //! A consumer that dies, runs out of time or gives back a whole batch does not say which job was the cause. So:
 //!
 //! - Redeliveries come in smaller and smaller batches, and the last one is alone in its reply.
-//!   `lease_table.rs` has the sizes.
+//!   `ledger/lease_table/job.rs` has the sizes.
 //! - A *lone job* is also the only one that its worker has, in all partitions. A worker with other jobs gets no more
 //!   while a lone job is due, so that this one does not starve. Nor does it get any while it has one.
 //!
@@ -12,18 +12,18 @@
 //!
 //! Redis's consumers keep the jobs that have failed, so they would wait for ever. Only the first rule holds for them.
 
-use super::Queue;
+use super::callers::Callers;
+use super::ledger::LeaseTable;
 use crate::api::Reply;
 use crate::budget::meter;
 use crate::context::Context;
-use crate::format::journal::Reason;
-use crate::operation::{Caller, Consumer, Operation, Outcome, WakeCondition};
-use crate::partition::topic::PartitionState;
+use crate::operation::{Caller, Operation, Outcome, WakeCondition};
+use crate::ordered::OrderedSet;
 use crate::units::{Instant, Offset};
 
 /// How long a request waits while its worker has to finish jobs. Their confirmations may be queued behind it.
 const PAUSE_MS: u64 = 20;
-/// The same for a worker with a connection for each job.
+/// The pause for a worker with a connection for each job.
 const WORKER_PAUSE_MS: u64 = 200;
 
 /// What a worker has. For several partitions the highest counts.
@@ -50,59 +50,51 @@ impl WorkerLoad {
     }
 }
 
-impl Queue {
-    /// Whether the next delivery to this worker is that of a lone job.
+/// The lone jobs of one queue.
+///
+/// Invariant: a job enters the set while a consumer has it, and stays as long as one has it. It may stay longer.
+#[derive(Default)]
+pub(super) struct LoneJobs(OrderedSet<Offset>);
+
+impl LoneJobs {
     #[inline]
-    pub(in crate::partition) fn is_lone_job_due(
-        &self,
-        cx: &Context,
-        topic: &PartitionState,
-        worker: Option<u64>,
-        is_for_share_group: bool,
-    ) -> bool {
-        if !self.leases.has_due(worker, cx.now()) || topic.is_paused(&self.name) {
-            return false;
-        }
-        let reason = self.leases.reason_of_next_if_alone(self.deliveries_max(topic), worker, cx.now());
-        reason.is_some_and(|reason| reason != Reason::Aborted || is_for_share_group)
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
-    /// Whether any worker may have a lone job.
-    pub(in crate::partition) fn has_lone_jobs(&self) -> bool {
-        !self.lone_jobs.is_empty()
+    pub(super) fn add(&mut self, leases: &LeaseTable, job: Offset) {
+        debug_assert!(leases.is_taken(job), "only a job that a consumer has is a lone job");
+        self.0.insert(job);
+    }
+
+    /// Forgets the jobs that no consumer has any more.
+    pub(super) fn forget_ended(&mut self, leases: &LeaseTable) {
+        self.0.retain(|job| leases.is_taken(*job));
     }
 
     /// What the caller has, with the other connections of its worker. `requested_at`: see `Overdue::is_busy`.
-    pub(in crate::partition) fn worker_load(&self, cx: &Context, caller: &Caller, requested_at: Instant) -> WorkerLoad {
-        let of = |caller: &Caller| match self.leases.first_of(&caller.consumer()) {
-            None if self.leases.overdue.is_busy(&caller.consumer(), requested_at, cx.now()) => WorkerLoad::Jobs,
+    pub(super) fn worker_load(
+        &self,
+        cx: &Context,
+        leases: &LeaseTable,
+        callers: &Callers,
+        caller: &Caller,
+        requested_at: Instant,
+    ) -> WorkerLoad {
+        let of = |caller: &Caller| match leases.first_of(&caller.consumer()) {
+            None if leases.overdue().is_busy(&caller.consumer(), requested_at, cx.now()) => WorkerLoad::Jobs,
             None => WorkerLoad::Nothing,
-            Some(offset) if self.lone_jobs.contains(&offset) => WorkerLoad::LoneJob,
+            Some(offset) if self.0.contains(&offset) => WorkerLoad::LoneJob,
             Some(_) => WorkerLoad::Jobs,
         };
         let Some(worker) = caller.usage().worker else { return of(caller) };
-        cx.io.spend(self.callers.len() as u64 * meter::ENTRY);
+        cx.io.spend(callers.len() as u64 * meter::ENTRY);
         // A job from before the start may run in this worker.
-        let may_be_absent = caller.usage().token.is_some() && self.leases.has_absent_holders();
+        let may_be_absent = caller.usage().token.is_some() && leases.has_absent_holders();
         let least = if may_be_absent { WorkerLoad::Jobs } else { WorkerLoad::Nothing };
         let is_of_worker = |other: &&Caller| {
             other.usage().worker == Some(worker) && other.principal().name() == caller.principal().name()
         };
-        self.callers.values().filter(is_of_worker).map(of).fold(of(caller).max(least), WorkerLoad::max)
-    }
-
-    /// Whether the next reply has only one job. `own`: the reply with this consumer's own jobs from an offset on.
-    pub(in crate::partition) fn delivers_alone(
-        &self,
-        cx: &Context,
-        topic: &PartitionState,
-        own: Option<(Consumer, Offset)>,
-    ) -> bool {
-        match own {
-            Some((consumer, from)) => {
-                self.leases.is_claimed_alone(&consumer, from.max(topic.log.start()), self.deliveries_max(topic))
-            }
-            None => self.is_lone_job_due(cx, topic, None, true),
-        }
+        callers.iter().filter(is_of_worker).map(of).fold(of(caller).max(least), WorkerLoad::max)
     }
 }

@@ -1,0 +1,80 @@
+//! CONFIGURE, and the other changes of a queue's settings.
+
+use super::Queue;
+use super::settings::check_settings;
+use crate::api::Reply;
+use crate::context::Context;
+use crate::io::StorageError;
+use crate::operation::{Caller, HandlerResult, Operation, Outcome, WakeCondition};
+use crate::partition::settings::{not_stored, refusal};
+use crate::partition::topic::PartitionState;
+use crate::queue_settings::{QueueChange, QueueSettings};
+use alloc::boxed::Box;
+use alloc::format;
+
+impl Queue {
+    /// Stores a change, one at a time, and replies with the settings that hold then.
+    pub(in crate::partition) fn configure(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        change: &QueueChange,
+    ) -> HandlerResult {
+        if self.settings.is_storing() {
+            return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
+        }
+        let Some(toml) = self.settings.changed_by(change) else {
+            return Ok(Outcome::Done(self.configured(cx, topic, &op.caller)));
+        };
+        check_settings(cx, topic, &change.apply(QueueSettings::default()))?;
+        self.settings.store(cx, self.ledger.log(), toml, Some(op.clone()));
+        Ok(Outcome::BLOCKING)
+    }
+
+    /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.
+    pub(in crate::partition) fn clear_topic_begins(&mut self, cx: &mut Context) -> Option<WakeCondition> {
+        self.settings.clear_topic_begins(cx, self.ledger.log());
+        self.settings.is_storing().then(|| WakeCondition::Reads(self.key()))
+    }
+
+    /// The broker's configuration has changed.
+    pub(in crate::partition) fn reconfigure(&mut self, cx: &Context) {
+        self.ledger.journal().apply_rules(cx);
+        self.apply_settings(cx);
+    }
+
+    /// A write of `queue.toml` has ended.
+    pub(super) fn settings_stored(
+        &mut self,
+        cx: &mut Context,
+        topic: &mut PartitionState,
+        operation: Option<Operation>,
+        result: Result<(), StorageError>,
+    ) {
+        match (operation, result) {
+            (Some(operation), Ok(())) => {
+                self.apply_settings(cx);
+                cx.outbox.answer(operation.id, self.configured(cx, topic, &operation.caller));
+            }
+            (Some(operation), Err(error)) => not_stored(cx, operation.id, &format!("work queue {}", self.name), error),
+            (None, Ok(())) => {}
+            // A full disk must not stop a deletion (P11).
+            (None, Err(error)) => drop(refusal(cx, &format!("work queue {}", self.name), error)),
+        }
+        cx.pump_soon(self.key());
+        topic.wake(cx, &WakeCondition::Reads(self.key()));
+        self.advance(cx, topic);
+    }
+
+    /// Passes each part of the queue the settings that it goes by.
+    fn apply_settings(&mut self, cx: &Context) {
+        self.ledger.leases_mut().apply_settings(self.settings.timeout_ms(), self.settings.backoff(cx));
+        self.limits.apply_settings(&self.settings.toml().queue);
+        self.look_ahead.set_ordered(self.settings.is_ordered());
+    }
+
+    fn configured(&self, cx: &Context, topic: &PartitionState, caller: &Caller) -> Reply {
+        Reply::Configured(Box::new(self.settings.in_effect(cx, topic, self.leases().backoff(), caller)))
+    }
+}
