@@ -11,7 +11,7 @@
 //! | file | what it does |
 //! |---|---|
 //! | `primary.rs` | the side that serves |
-//! | `standby.rs` | the side that waits, and what it answers clients |
+//! | `standby/` | the side that waits, and what it answers clients |
 //! | `survey.rs` | finds out from the directories and the store which side a machine is on |
 //! | `set_aside.rs` | makes a standby's directory of a superseded one, and keeps what only that has |
 //! | `old_mirror.rs` | keeps a mirror from which the store does not descend |
@@ -65,7 +65,7 @@ impl Pair {
     pub(crate) fn link(&mut self) -> &mut Link {
         match self {
             Pair::Primary(primary) => &mut primary.link,
-            Pair::Standby(standby) => &mut standby.link,
+            Pair::Standby(standby) => standby.link(),
         }
     }
 

@@ -17,7 +17,7 @@ use crate::format::layout;
 use crate::io::{Io, IoResult};
 use crate::log::{files, history};
 
-/// Call this on a machine without messages, before it mirrors or takes over a complete store with the id `set`.
+/// Sets the mirror of a machine without messages aside, unless the complete store with the id `set` descends from it.
 pub(super) async fn set_aside_if_foreign(home: &Io, store: &Io, succession: &Succession, set: LogId) -> IoResult<()> {
     let mirror = home.reading_new_topics();
     let own = match history::read(&mirror).await? {

@@ -110,7 +110,7 @@ impl Primary {
         &self.link.proxy
     }
 
-    /// Call this before each heartbeat. Returns the heartbeat's content.
+    /// Does the primary's periodic work, and returns the content of the next heartbeat.
     pub(crate) fn heartbeat(&mut self, cx: &mut Context, health: PrimaryHealth) -> PairHeartbeat {
         self.health = health;
         let serves_since = *self.serves_since.get_or_insert(cx.now());

@@ -1,14 +1,36 @@
 //! The broker that stands by. It polls the store, mirrors it, asks the primary how it is, and ends with a [`Decision`].
+//!
+//! [`Standby`] starts the tasks, and connects the types that have its state:
+//!
+//! | file | type | what it has |
+//! |---|---|---|
+//! | `side.rs` | `Side` | this machine's messages, and the result of the last survey |
+//! | `polls.rs` | `StorePolls` | when the store is polled |
+//! | `rounds.rs` | `MirrorRounds` | when the store's files are read, and by which task |
+//! | `mirror.rs` | `MirrorStatus` | how far the mirror is |
+//! | `count.rs` | `SetAsideCounts` | when the messages that are set aside are counted |
+//! | `topics.rs` | `PrimaryTopics` | what Kafka's clients are told |
+//! | `ending.rs` | `Ending` | the operator's order, the decision and the stop |
+//! | `../watch.rs`, `../fitness.rs` | `FailureDetector`, `Fitness` | whether it should take over, and whether it can |
+
+mod count;
+mod ending;
+mod mirror;
+mod polls;
+mod rounds;
+mod side;
+mod topics;
+
+pub use ending::Decision;
 
 use super::fitness::Fitness;
-use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
-use super::message::{LinkMessage, PeerState, TopicList};
+use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of};
+use super::message::{LinkMessage, PeerState};
 use super::relay_log::RelayLog;
 use super::set_aside;
 use super::survey::{self, HOME, MirrorResult, SurveyResult, store_of};
 use super::watch::{FailureDetector, TakeoverReason};
-use crate::access::Right;
-use crate::api::{Cluster, Node, Reply};
+use crate::api::Reply;
 use crate::config::TAKEOVER_AFTER_MS_MIN;
 use crate::context::Context;
 use crate::context::notice::Notice;
@@ -16,7 +38,6 @@ use crate::context::tasks::Tasks;
 use crate::context::timers::Timer;
 use crate::copies::{ConfirmedState, Given, RelayChannel, ResyncError, Succession};
 use crate::effect::{Effect, FieldValue, IoErrorKind};
-use crate::error::{Code, ErrorKind, RequestError};
 use crate::event::{LinkEvent, RelayEvent};
 use crate::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::format::frame::LogId;
@@ -25,7 +46,6 @@ use crate::format::topic_file;
 use crate::io::{Io, IoResult, TaskId, TaskOwner};
 use crate::log::ballast;
 use crate::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
-use crate::ordered::OrderedSet;
 use crate::units::Instant;
 use alloc::boxed::Box;
 use alloc::format;
@@ -33,51 +53,31 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::mem;
+use count::SetAsideCounts;
+use ending::Ending;
+use mirror::{MirrorStatus, UploadProgress};
+use polls::StorePolls;
+use rounds::{MirrorRounds, RoundCauses};
+use side::Side;
+use topics::{PrimaryTopics, primary_unheard};
 
 /// How often the standby sends its state to the primary, which answers each message.
 const TICK_MS: u64 = 250;
 /// After this long without an answer from the primary, the standby polls the store more often.
 const DOUBT_MS: u64 = 600;
-/// How often the standby polls the store: while the primary answers, and while it does not.
-const POLL_MS: u64 = 5_000;
-const POLL_IN_DOUBT_MS: u64 = 1_000;
-/// A [`MirrorRound`] costs up to a hundred requests. So one begins only after the primary has uploaded `ROUND_BYTES`,
-/// or after `ROUND_MS`.
-const ROUND_BYTES: u64 = 16 << 20;
-const ROUND_MS: u64 = 60_000;
-/// Without a link, or after a failure, the pause between rounds doubles from the first value to the second.
-const PAUSE_MS: (u64, u64) = (1_000, 30_000);
-/// The longest pause between rounds without a link. A link that never comes up must not cost more than the polls do.
-const UNLINKED_PAUSE_MS_MAX: u64 = 300_000;
 /// A broker that has claimed the store and is then silent for this long has failed before it could serve.
 const ABANDONED_MS: u64 = 15_000;
 /// After a failed takeover the next one waits, so that the old primary can come first. The wait doubles from the first
 /// value to the second.
 const BACKOFF_MS: (u64, u64) = (4_000, 64_000);
-/// The most files with lost parts that one message names to the primary.
-const LOST_NAMED_MAX: usize = 1_000;
 /// How long a starting machine waits for its first survey before it treats the store as unreachable, and says so.
 const STORE_WAIT_MS: u64 = 3_000;
 /// How long the link may take to come up before the status tells the operator to check it.
 const CONNECTING_MS: u64 = 3_000;
-/// How often the standby counts the messages that are set aside, while there are any.
-const COUNT_MS: u64 = 1_000;
 /// How long Metadata waits for the primary to confirm the list of topics.
 const CONFIRM_MS: u64 = 1_000;
 /// How long Metadata waits while no primary is known, as just after a switch-over. Metadata has no error code for that.
 const FIND_PRIMARY_MS: u64 = 5_000;
-
-/// How standing by ends.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Decision {
-    /// Serve from the directories, which may be empty.
-    Serve,
-    /// Take over from the store.
-    TakeOver,
-    /// Don't start. The text is an error message for the operator.
-    Refuse(String),
-}
 
 pub(crate) struct StandbySettings {
     pub(crate) given: Given,
@@ -99,70 +99,28 @@ enum StandbyResult {
     Count(IoResult<u64>),
 }
 
-/// A round is an update of the mirror, after a survey if anything is in doubt.
-#[derive(Default)]
-struct MirrorRound {
-    begun: Instant,
-    /// The store's last write and the primary's count of uploaded bytes when the round began.
-    last_write: Option<String>,
-    uploaded_bytes: Option<u64>,
-    /// See [`LinkMessage::store_run`].
-    store_run: u64,
-    /// The error message, if the round has failed.
-    failure: Option<String>,
-}
-
-/// What the last update of the mirror has left.
-#[derive(Default)]
-struct MirrorState {
-    /// The primary's count of uploaded bytes and its `store_run` when that update's [`MirrorRound`] began.
-    uploaded_bytes: Option<u64>,
-    store_run: u64,
-    lost: Vec<String>,
-    has_disk_failed: bool,
-}
-
+/// The side of a pair that waits. After each tick, message and task, [`Standby::advance`] does what has become due.
 pub(crate) struct Standby {
-    pub(super) link: Link,
-    relay_log: RelayLog,
     given: Rc<Given>,
     takeover_after_ms: u64,
-    requires_data: bool,
     succession: Succession,
     tasks: Tasks<StandbyResult>,
     begun: Instant,
-    /// The id of this machine's messages. `None`: it has none.
-    own_set: Option<LogId>,
-    /// The primary from which this machine took over its messages.
-    old_primary: Option<LinkTarget>,
-    /// The result of the last successful survey. `None`: there is none.
-    situation: Option<SurveyResult>,
     /// When a survey has first shown the present primary.
     found_primary: Instant,
+    link: Link,
+    relay_log: RelayLog,
+    side: Side,
     watch: FailureDetector,
-    /// When the last poll began, and whether it still runs.
-    polled: Option<(Instant, bool)>,
-    /// The task that reads the store's files. Only one runs at a time, because each new look at the store closes the
-    /// files that are open.
-    reader: Option<TaskId>,
-    round: MirrorRound,
-    pause_ms: u64,
-    /// The result of the last update of the mirror. `None`: no update has ended.
-    mirror: Option<MirrorState>,
+    polls: StorePolls,
+    rounds: MirrorRounds,
+    mirror: MirrorStatus,
     fitness: Fitness,
-    /// The mirrored settings files that a later version has written. While there are any, the standby can't take over.
-    unreadable: OrderedSet<String>,
-    /// When the last count of the messages that are set aside began. `None`: a count is due.
-    counted: Option<Instant>,
-    is_counting: bool,
-    topics: Option<(u64, TopicList)>,
-    /// When the standby sent the last message whose answer confirmed that `topics` is current.
-    confirmed: Instant,
-    is_stopped: bool,
-    is_ordered: bool,
+    counts: SetAsideCounts,
+    topics: PrimaryTopics,
+    ending: Ending,
     /// The obstacle that was last reported to the operator. Empty: the pair was reported as ready.
     reported: Option<String>,
-    decision: Option<Decision>,
 }
 
 impl Standby {
@@ -176,34 +134,24 @@ impl Standby {
             known.failures += 1;
         }
         Standby {
-            link,
-            relay_log: RelayLog::new(succession.clone()),
             given: Rc::new(settings.given),
             takeover_after_ms: settings.takeover_after_ms,
-            requires_data: settings.requires_data,
+            relay_log: RelayLog::new(succession.clone()),
             succession,
             tasks: Tasks::new(TaskOwner::Pair),
             begun: Instant::default(),
-            own_set: None,
-            old_primary: None,
-            situation: None,
             found_primary: Instant::default(),
+            link,
+            side: Side::new(settings.requires_data),
             watch: if has_failed { FailureDetector::after_failed_takeover() } else { FailureDetector::default() },
-            polled: None,
-            reader: None,
-            round: MirrorRound::default(),
-            pause_ms: PAUSE_MS.0,
-            mirror: None,
+            polls: StorePolls::default(),
+            rounds: MirrorRounds::new(),
+            mirror: MirrorStatus::default(),
             fitness: Fitness::default(),
-            unreadable: OrderedSet::new(),
-            counted: None,
-            is_counting: false,
-            topics: None,
-            confirmed: Instant::default(),
-            is_stopped: false,
-            is_ordered: false,
+            counts: SetAsideCounts::default(),
+            topics: PrimaryTopics::default(),
+            ending: Ending::default(),
             reported: None,
-            decision: None,
         }
     }
 
@@ -213,32 +161,36 @@ impl Standby {
         let look = |io| async move {
             StandbyResult::Directories(survey::own_set(&io, &given).await, survey::old_primary(&io).await)
         };
-        self.reader = Some(self.tasks.spawn(cx, None, look));
+        self.rounds.set_reader(self.tasks.spawn(cx, None, look));
         self.tick(cx);
     }
 
     pub(crate) fn decision(&self) -> Option<&Decision> {
-        self.decision.as_ref()
+        self.ending.decision()
+    }
+
+    pub(super) fn link(&mut self) -> &mut Link {
+        &mut self.link
     }
 
     /// Cancels all tasks. That is safe at any step, because a crash could interrupt them there too.
     pub(crate) fn stop(&mut self) {
         self.tasks = Tasks::new(TaskOwner::Pair);
         self.relay_log.stop();
-        self.is_stopped = true;
+        self.ending.stop();
         // Otherwise the primary would consider this standby ready a little longer, and hand over to nobody.
-        if self.decision.is_none() && self.own_set.is_none() {
+        if self.ending.decision().is_none() && !self.side.has_messages() {
             self.link.say(LinkMessage { state: PeerState::Stopped, ..LinkMessage::default() });
         }
     }
 
     /// The operator orders a takeover.
     pub(crate) fn order(&mut self) {
-        self.is_ordered = true;
+        self.ending.order_takeover();
     }
 
     pub(crate) fn tick(&mut self, cx: &mut Context) {
-        if self.is_stopped {
+        if self.ending.is_stopped() {
             return;
         }
         cx.timers.set(cx.now().after_ms(TICK_MS), Timer::Pair);
@@ -258,7 +210,7 @@ impl Standby {
 
     /// Only a machine that has given up its own messages writes into its directory.
     fn keeps_relay_log(&self) -> bool {
-        !self.is_stopped && self.own_set.is_none() && matches!(self.situation, Some(SurveyResult::Behind { .. }))
+        !self.ending.is_stopped() && self.side.is_behind()
     }
 
     /// Sets the link's target on a machine with messages, which normally listens for its standby. Without the store,
@@ -266,12 +218,12 @@ impl Standby {
     /// and connecting to the old primary, with the old key.
     fn aim_as_owner(&mut self, now: Instant) {
         // A directory that never had copies has no id.
-        let Some(key) = self.own_set.filter(|set| *set != [0; 16]) else { return };
+        let Some(key) = self.side.own_set().filter(|set| *set != [0; 16]) else { return };
         // Both machines may do this. They have different periods, so each is reached at some time.
         let period_s = 2 + node_of(key) as u64;
         let is_time_to_call = now.ms_since(self.begun) / 1_000 % period_s == 1;
-        let calls = self.situation.is_none() && self.lacks_store(now) && is_time_to_call;
-        let target = self.old_primary.clone().filter(|_| calls);
+        let calls = self.side.situation().is_none() && self.lacks_store(now) && is_time_to_call;
+        let target = self.side.old_primary().cloned().filter(|_| calls);
         self.link.aim(target.or(Some(LinkTarget { key, addresses: None })));
     }
 
@@ -279,25 +231,18 @@ impl Standby {
         if event == LinkEvent::Refused {
             self.watch.refused();
         }
-        if let Some(message) = self.link.take_in(cx.now(), event).filter(|_| self.own_set.is_none()) {
+        if let Some(message) = self.link.take_in(cx.now(), event).filter(|_| !self.side.has_messages()) {
             self.watch.heard(message.state);
-            self.note_primary(&message);
+            self.remember_primary(&message);
             if self.keeps_relay_log() {
                 self.relay_log.heard(cx, &message);
             }
-            if let Some(mut topics) = message.topics {
-                cx.provisioned.set(Ok(core::mem::take(&mut topics.provisioned)));
-                self.topics = Some((message.topics_version, topics));
-            }
-            if self.topics.as_ref().is_some_and(|(version, _)| *version == message.topics_version) {
-                self.confirmed = Instant(message.asked_ns);
-                cx.notify(Notice::Wake(WakeCondition::Topics));
-            }
+            self.topics.heard(cx, message);
         }
         self.advance(cx);
     }
 
-    fn note_primary(&mut self, primary: &LinkMessage) {
+    fn remember_primary(&mut self, primary: &LinkMessage) {
         let mut known = self.succession.known();
         if primary.state == PeerState::Serving {
             known.failures = 0;
@@ -309,39 +254,29 @@ impl Standby {
 
     pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
         let Some(ended) = self.tasks.resume(task) else { return self.relay_log.resume(cx, task) };
-        self.reader.take_if(|reader| *reader == task);
+        self.rounds.task_ended(task);
         match ended {
             StandbyResult::Directories(own_set, old_primary) => {
-                self.own_set = own_set;
-                if own_set.is_some() {
-                    self.old_primary = old_primary;
-                    self.aim_as_owner(cx.now());
-                }
+                self.side.found_directories(own_set, old_primary);
+                self.aim_as_owner(cx.now());
                 self.begin_round(cx);
             }
-            StandbyResult::Poll(asked, last_write) => {
-                debug_assert!(self.polled == Some((asked, true)), "only one poll runs at a time");
-                self.polled = Some((asked, false));
-                self.watch.polled(asked, cx.now(), last_write.ok());
+            StandbyResult::Poll(begun, last_write) => {
+                self.polls.end(begun);
+                self.watch.polled(begun, cx.now(), last_write.ok());
             }
             StandbyResult::Survey(Ok(situation)) => self.surveyed(cx, situation),
-            StandbyResult::Mirror(Ok(MirrorResult { settings, mut lost })) => {
-                lost.truncate(LOST_NAMED_MAX);
-                let MirrorRound { uploaded_bytes, store_run, .. } = self.round;
-                self.mirror = Some(MirrorState { uploaded_bytes, store_run, lost, has_disk_failed: false });
-                for (path, is_newer) in settings {
-                    let _ = if is_newer { self.unreadable.insert(path) } else { self.unreadable.remove(&path) };
-                }
-                self.unreadable.retain(|path| self.succession.has_file(path));
-                self.round.failure = None;
+            StandbyResult::Mirror(Ok(result)) => {
+                self.mirror.updated(self.rounds.progress(), result, &self.succession);
+                self.rounds.end(None);
             }
             StandbyResult::Mirror(Err(ResyncError::Destination(error))) => {
-                self.mirror = Some(MirrorState { has_disk_failed: true, ..MirrorState::default() });
-                self.round.failure = Some(error.detail);
+                self.mirror.disk_failed();
+                self.rounds.end(Some(error.detail));
             }
             StandbyResult::Claim(Ok(())) => self.decide(cx, Decision::Serve),
             StandbyResult::Claim(Err(error)) if error.kind == IoErrorKind::Exists => {
-                self.situation = Some(SurveyResult::Emptied)
+                self.side.surveyed(SurveyResult::Emptied)
             }
             StandbyResult::Claim(Err(error)) | StandbyResult::Survey(Err(error))
                 if error.kind == IoErrorKind::Superseded =>
@@ -351,8 +286,8 @@ impl Standby {
             StandbyResult::Survey(Err(error))
             | StandbyResult::Mirror(Err(ResyncError::Source(error)))
             | StandbyResult::Claim(Err(error)) => {
-                self.situation.take_if(|situation| *situation == SurveyResult::Unused);
-                self.round.failure = Some(error.detail);
+                self.side.doubt_unused_store();
+                self.rounds.end(Some(error.detail));
             }
             StandbyResult::StoreProbe(is_for_takeover, written) => {
                 if is_for_takeover || written.is_err() {
@@ -366,62 +301,65 @@ impl Standby {
             }
             StandbyResult::DiskProbe(result) => self.fitness.disk_probed(result),
             StandbyResult::Count(count) => {
-                (self.link.set_aside, self.is_counting) = (count.unwrap_or(self.link.set_aside), false);
+                self.counts.end();
+                self.link.set_aside = count.unwrap_or(self.link.set_aside);
             }
         }
         self.advance(cx);
     }
 
-    fn surveyed(&mut self, cx: &mut Context, mut situation: SurveyResult) {
-        if situation == SurveyResult::Unused && self.requires_data {
-            situation = SurveyResult::Emptied;
-        }
-        if let SurveyResult::Behind { set, alive } | SurveyResult::Incomplete { set, alive } = &situation {
-            if self.link.target.as_ref().is_some_and(|target| target.key != *set) {
-                (self.watch, self.topics, self.mirror) = (FailureDetector::default(), None, None);
-                self.pause_ms = PAUSE_MS.0;
-                self.polled.take_if(|(_, is_running)| !*is_running);
-            }
-            if self.link.target.as_ref().is_none_or(|target| target.key != *set) {
-                self.found_primary = cx.now();
-            }
-            self.link.aim(Some(LinkTarget { key: *set, addresses: Some(alive.link_addresses.clone()) }));
-            // Even if its primary is never heard, a store with an earlier set is then known to be put back.
-            self.succession.known().confirmed.get_or_insert(ConfirmedState {
-                set: *set,
-                run: 0,
-                stamp: UploadStamp::default(),
-            });
-            // The survey may have set messages aside.
-            (self.own_set, self.counted) = (None, None);
-            if alive.stage == HeartbeatStage::Abandoned && self.link.last().is_none() {
-                self.watch.saw_abandoned();
-            }
-        }
-        if let SurveyResult::Owner(alive) | SurveyResult::Yielded(alive) = &situation {
-            self.succession.known().takeovers = alive.takeovers;
-        }
-        // During a takeover the next heartbeat matters more: it says where the new primary is.
+    fn surveyed(&mut self, cx: &mut Context, situation: SurveyResult) {
         match &situation {
-            SurveyResult::Behind { set, alive } if alive.stage != HeartbeatStage::TakingOver => {
+            SurveyResult::Behind { set, alive } | SurveyResult::Incomplete { set, alive } => {
+                self.follow_primary(cx.now(), *set, alive)
+            }
+            SurveyResult::Owner(alive) | SurveyResult::Yielded(alive) => {
+                self.succession.known().takeovers = alive.takeovers
+            }
+            _ => {}
+        }
+        self.side.surveyed(situation);
+        // During a takeover the next heartbeat matters more: it says where the new primary is.
+        match self.side.situation() {
+            Some(SurveyResult::Behind { set, alive }) if alive.stage != HeartbeatStage::TakingOver => {
                 self.update_mirror(cx, *set)
             }
-            _ => self.round.failure = None,
+            _ => self.rounds.end(None),
         }
-        self.situation = Some(situation);
+    }
+
+    /// A survey has found the data and the heartbeat of another machine in the store.
+    fn follow_primary(&mut self, now: Instant, set: LogId, alive: &PairHeartbeat) {
+        if self.link.target.as_ref().is_some_and(|target| target.key != set) {
+            self.watch = FailureDetector::default();
+            self.topics.forget();
+            self.mirror.forget_update();
+            self.rounds.reset_pause();
+            self.polls.hurry();
+        }
+        if self.link.target.as_ref().is_none_or(|target| target.key != set) {
+            self.found_primary = now;
+        }
+        self.link.aim(Some(LinkTarget { key: set, addresses: Some(alive.link_addresses.clone()) }));
+        // Even if its primary is never heard, a store with an earlier set is then known to be put back.
+        self.succession.known().confirmed.get_or_insert(ConfirmedState { set, run: 0, stamp: UploadStamp::default() });
+        // The survey may have set messages aside.
+        self.counts.hurry();
+        if alive.stage == HeartbeatStage::Abandoned && self.link.last().is_none() {
+            self.watch.saw_abandoned();
+        }
     }
 
     fn update_mirror(&mut self, cx: &mut Context, set: LogId) {
-        debug_assert!(self.reader.is_none(), "only one task at a time reads the store's files");
-        debug_assert!(self.own_set.is_none(), "only a machine without messages mirrors the store");
+        debug_assert!(!self.side.has_messages(), "only a machine without messages mirrors the store");
         let (given, succession) = (self.given.clone(), self.succession.clone());
         let update = |io| async move { StandbyResult::Mirror(survey::mirror(&io, &given, &succession, set).await) };
-        self.reader = Some(self.tasks.spawn(cx, None, update));
+        self.rounds.set_reader(self.tasks.spawn(cx, None, update));
     }
 
     /// Makes the [`Decision`] if it can, and otherwise starts the tasks that are due.
     fn advance(&mut self, cx: &mut Context) {
-        if self.decision.is_some() || self.is_stopped {
+        if self.ending.has_ended() {
             return;
         }
         if let Some(decision) = self.next_decision(cx) {
@@ -429,10 +367,10 @@ impl Standby {
         }
         self.poll_if_due(cx);
         self.count_if_due(cx);
-        if self.reader.is_none() {
+        if !self.rounds.is_reading() {
             self.read_if_due(cx);
         }
-        if matches!(self.situation, Some(SurveyResult::Behind { .. })) {
+        if self.side.is_behind() {
             self.probe_store_if_due(cx, false);
             self.probe_disk_if_due(cx);
         }
@@ -440,31 +378,31 @@ impl Standby {
     }
 
     fn next_decision(&mut self, cx: &mut Context) -> Option<Decision> {
-        let (now, is_ordered) = (cx.now(), mem::take(&mut self.is_ordered));
-        let (set, alive) = match &self.situation {
+        let (now, is_ordered) = (cx.now(), self.ending.take_order());
+        let (set, alive) = match self.side.situation() {
             Some(SurveyResult::Owner(_)) => return Some(Decision::Serve),
             Some(SurveyResult::Refused(sentence)) => return Some(Decision::Refuse(sentence.clone())),
             Some(SurveyResult::Yielded(alive)) => {
                 let is_image = alive.stage == HeartbeatStage::Serving;
                 let silence_ms = if is_image { TAKEOVER_AFTER_MS_MIN } else { ABANDONED_MS };
-                let is_current = self.watch.last_write() == Some(&self.round.last_write);
+                let is_current = self.watch.last_write() == Some(self.rounds.last_write());
                 let is_silent = is_current && self.watch.silent_ms() >= silence_ms;
                 let is_declined = self.link.partner(now).is_some_and(|standby| standby.declines);
-                return (self.reader.is_none() && (is_silent || is_declined)).then_some(Decision::Serve);
+                return (!self.rounds.is_reading() && (is_silent || is_declined)).then_some(Decision::Serve);
             }
             // While the other machine waits, nobody has taken over.
             Some(SurveyResult::Unfenced) => {
                 let is_waiting = self.link.partner(now).is_some_and(|other| other.state == PeerState::Standby);
                 return (is_ordered || is_waiting).then_some(Decision::Serve);
             }
-            None if self.own_set.is_some() && self.lacks_store(now) => {
+            None if self.side.has_messages() && self.lacks_store(now) => {
                 let is_waiting = |other: &LinkMessage| match other.state {
-                    PeerState::Starting | PeerState::Released => self.link.target == self.old_primary,
+                    PeerState::Starting | PeerState::Released => self.link.target.as_ref() == self.side.old_primary(),
                     state => state == PeerState::Standby,
                 };
                 return self.link.partner(now).is_some_and(is_waiting).then_some(Decision::Serve);
             }
-            Some(SurveyResult::Behind { set, alive }) if self.unreadable.is_empty() => (*set, alive),
+            Some(SurveyResult::Behind { set, alive }) if self.mirror.is_readable() => (*set, alive),
             _ => {
                 if is_ordered {
                     let reason = format!("the signal USR1 is ignored: {}", self.obstacle(now));
@@ -489,7 +427,7 @@ impl Standby {
             }
             return None;
         }
-        debug_assert!(self.own_set.is_none(), "only a machine without messages takes over");
+        debug_assert!(!self.side.has_messages(), "only a machine without messages takes over");
         debug_assert!(
             self.link.target.as_ref().is_some_and(|target| target.key == set),
             "the link belongs to the primary that is replaced"
@@ -514,23 +452,26 @@ impl Standby {
     fn why_it_declines(&self, now: Instant) -> Option<&'static str> {
         let failures = self.succession.known().failures;
         let backoff_ms = (BACKOFF_MS.0 << failures.saturating_sub(1).min(8)).min(BACKOFF_MS.1);
-        self.fitness.obstacle(now).or(match &self.mirror {
-            Some(mirror) if mirror.has_disk_failed => Some("the standby can't copy from the store to its disk"),
-            Some(mirror) if !mirror.lost.is_empty() => Some(
+        let is_backing_off = failures > 0 && now.ms_since(self.begun) < backoff_ms;
+        if let Some(obstacle) = self.fitness.obstacle(now) {
+            Some(obstacle)
+        } else if self.mirror.has_disk_failed() {
+            Some("the standby can't copy from the store to its disk")
+        } else if !self.mirror.lost().is_empty() {
+            Some(
                 "the store has lost a part of a file, which the primary has to upload again; if the primary is gone \
                  for good, send the standby the signal USR1",
-            ),
-            _ if failures > 0 && now.ms_since(self.begun) < backoff_ms && self.succession.known().lacks_relay_log => {
-                Some(
-                    "this machine lacks the relay log with the last messages; start the primary or its standby; if \
-                     both are gone for good, send this machine the signal USR1, which loses those messages",
-                )
-            }
-            _ if failures > 0 && now.ms_since(self.begun) < backoff_ms => {
-                Some("the standby's last takeover has failed; see its output")
-            }
-            _ => None,
-        })
+            )
+        } else if is_backing_off && self.succession.known().lacks_relay_log {
+            Some(
+                "this machine lacks the relay log with the last messages; start the primary or its standby; if \
+                 both are gone for good, send this machine the signal USR1, which loses those messages",
+            )
+        } else if is_backing_off {
+            Some("the standby's last takeover has failed; see its output")
+        } else {
+            None
+        }
     }
 
     fn probe_store_if_due(&mut self, cx: &mut Context, is_for_takeover: bool) {
@@ -543,9 +484,9 @@ impl Standby {
     }
 
     fn probe_disk_if_due(&mut self, cx: &mut Context) {
-        let (lag_bytes, is_in_round) = (self.lag_bytes(), self.reader.is_some());
+        let (lag_bytes, is_in_round) = (self.mirror.lag_bytes(self.upload_progress()), self.rounds.is_reading());
         // A running round needs the free space itself. Meanwhile a probe only shows that the disk works.
-        if is_in_round && (self.mirror.is_none() || self.fitness.lacks_room()) {
+        if is_in_round && (!self.mirror.has_update() || self.fitness.lacks_room()) {
             return;
         }
         if self.fitness.begin_disk_probe(cx.now(), if is_in_round { None } else { Some(lag_bytes) }) {
@@ -556,140 +497,87 @@ impl Standby {
         }
     }
 
-    /// How much the primary has uploaded since the last update of the mirror began. The mirror grows by less.
-    fn lag_bytes(&self) -> u64 {
-        let uploaded = self.link.last().and_then(|primary| primary.uploaded_bytes);
-        let mirrored = self.mirror.as_ref().and_then(|mirror| mirror.uploaded_bytes);
-        uploaded.zip(mirrored).map_or(0, |(uploaded, mirrored)| uploaded.saturating_sub(mirrored))
-    }
-
-    /// Whether the primary has rebuilt its copy in the store since the last update of the mirror began. Then the
-    /// mirror's lag is unknown.
-    fn is_store_remade(&self) -> bool {
-        self.store_run() > 0 && self.mirror.as_ref().is_some_and(|mirror| mirror.store_run != self.store_run())
-    }
-
-    /// See [`LinkMessage::store_run`].
-    fn store_run(&self) -> u64 {
-        self.link.last().and_then(|primary| primary.store_run).unwrap_or(0)
+    fn upload_progress(&self) -> UploadProgress {
+        UploadProgress::of(self.link.last())
     }
 
     fn decide(&mut self, cx: &mut Context, decision: Decision) {
-        debug_assert!(self.decision.is_none(), "a standby decides only once");
         if decision == Decision::TakeOver {
             self.link.say(LinkMessage { state: PeerState::TakingOver, ..LinkMessage::default() });
         }
-        self.decision = Some(decision);
+        self.ending.decide(decision);
         cx.notify(Notice::Wake(WakeCondition::Topics));
         cx.notify(Notice::Stop);
     }
 
     fn lacks_store(&self, now: Instant) -> bool {
-        self.round.failure.is_some() || now.ms_since(self.begun) >= STORE_WAIT_MS
+        self.rounds.failure().is_some() || now.ms_since(self.begun) >= STORE_WAIT_MS
     }
 
     /// Whether the primary has missed an answer or was never heard. Always true on a machine that has messages itself.
     fn is_in_doubt(&self, now: Instant) -> bool {
-        self.own_set.is_some() || self.link.quiet_ms(now).is_none_or(|quiet_ms| quiet_ms >= DOUBT_MS)
+        self.side.has_messages() || self.link.quiet_ms(now).is_none_or(|quiet_ms| quiet_ms >= DOUBT_MS)
     }
 
     fn poll_if_due(&mut self, cx: &mut Context) {
         let (now, store) = (cx.now(), store_of(&self.given));
-        // The poll that can complete the silence is not put off until the next full interval.
         let missing_ms = self.takeover_after_ms.checked_sub(self.watch.silent_ms()).filter(|ms| *ms > 0);
-        let in_doubt_ms = missing_ms.map_or(POLL_IN_DOUBT_MS, |ms| ms.min(POLL_IN_DOUBT_MS));
-        let interval_ms = if self.is_in_doubt(now) { in_doubt_ms } else { POLL_MS };
-        if self.polled.is_none_or(|(asked, is_running)| !is_running && now.ms_since(asked) >= interval_ms) {
-            self.polled = Some((now, true));
-            self.tasks.spawn(
-                cx,
-                None,
-                |io| async move { StandbyResult::Poll(now, io.on_copy(store).last_write().await) },
-            );
+        if self.polls.begin_if_due(now, self.is_in_doubt(now), missing_ms) {
+            let poll = |io: Io| async move { StandbyResult::Poll(now, io.on_copy(store).last_write().await) };
+            self.tasks.spawn(cx, None, poll);
         }
     }
 
     fn count_if_due(&mut self, cx: &mut Context) {
-        let is_due = self.counted.is_none_or(|at| self.link.set_aside > 0 && cx.now().ms_since(at) >= COUNT_MS);
-        if is_due && !self.is_counting {
-            (self.counted, self.is_counting) = (Some(cx.now()), true);
-            self.tasks.spawn(
-                cx,
-                None,
-                |io| async move { StandbyResult::Count(set_aside::count(&io.on_copy(HOME)).await) },
-            );
+        if self.counts.begin_if_due(cx.now(), self.link.set_aside) {
+            let count = |io: Io| async move { StandbyResult::Count(set_aside::count(&io.on_copy(HOME)).await) };
+            self.tasks.spawn(cx, None, count);
         }
     }
 
     fn read_if_due(&mut self, cx: &mut Context) {
         let (now, last_write) = (cx.now(), self.watch.last_write().cloned());
-        let has_changed = last_write.as_ref().is_some_and(|last_write| *last_write != self.round.last_write);
-        if let (Some(SurveyResult::Unused), Some(last_write), false) = (&self.situation, last_write, has_changed)
+        let has_changed = last_write.as_ref().is_some_and(|last_write| last_write != self.rounds.last_write());
+        if let (Some(SurveyResult::Unused), Some(last_write), false) = (self.side.situation(), last_write, has_changed)
             && (last_write.is_none() || self.watch.silent_ms() >= ABANDONED_MS)
         {
             let store = store_of(&self.given);
             let claim =
                 |io: Io| async move { StandbyResult::Claim(survey::claim_unused(io.on_copy(store), last_write).await) };
-            self.reader = Some(self.tasks.spawn(cx, None, claim));
+            self.rounds.set_reader(self.tasks.spawn(cx, None, claim));
             return;
         }
-        let since_ms = now.ms_since(self.round.begun);
-        let is_due = match self.link.last().filter(|_| !self.is_in_doubt(now)) {
-            _ if self.round.failure.is_some() => since_ms >= self.pause_ms.min(PAUSE_MS.1),
-            _ if self.is_store_remade() && self.round.store_run != self.store_run() => since_ms >= TICK_MS,
-            // The lag is only an upper bound, so the free space may be enough after all.
-            _ if self.fitness.lacks_room() && self.lag_bytes() > 0 => since_ms >= POLL_MS,
-            // Somebody may have put the lost object back.
-            _ if self.mirror.as_ref().is_some_and(|mirror| !mirror.lost.is_empty()) && since_ms >= ROUND_MS => true,
-            Some(primary) => {
-                self.pause_ms = PAUSE_MS.0;
-                let is_far = match (primary.uploaded_bytes, self.round.uploaded_bytes) {
-                    (Some(now), Some(before)) => now.abs_diff(before) >= ROUND_BYTES,
-                    (now, _) => now.is_some(),
-                };
-                since_ms >= if is_far { PAUSE_MS.0 } else { ROUND_MS }
-                    && primary.uploaded_bytes != self.round.uploaded_bytes
-            }
-            // The other machine is about to finish its takeover, and this one is to follow it at once.
-            None if self.awaits_takeover() => has_changed && since_ms >= PAUSE_MS.0,
-            None => has_changed && since_ms >= self.pause_ms,
+        let causes = RoundCauses {
+            mirror: &self.mirror,
+            primary: self.upload_progress(),
+            is_in_doubt: self.is_in_doubt(now),
+            has_store_changed: has_changed,
+            lacks_room: self.fitness.lacks_room(),
+            awaits_takeover: self.side.awaits_takeover(),
         };
-        if is_due {
-            self.pause_ms = (2 * self.pause_ms).min(UNLINKED_PAUSE_MS_MAX);
+        if self.rounds.take_due(now, &causes) {
             self.begin_round(cx);
         }
     }
 
-    fn awaits_takeover(&self) -> bool {
-        match &self.situation {
-            Some(SurveyResult::Behind { alive, .. }) => alive.stage == HeartbeatStage::TakingOver,
-            Some(SurveyResult::Yielded(alive)) => alive.stage != HeartbeatStage::Serving,
-            situation => matches!(situation, Some(SurveyResult::Unused | SurveyResult::Unfenced)),
-        }
-    }
-
     fn begin_round(&mut self, cx: &mut Context) {
-        debug_assert!(self.reader.is_none(), "a round begins only when no task reads the store's files");
-        self.round.begun = cx.now();
-        self.round.last_write = self.watch.last_write().cloned().flatten();
-        self.round.uploaded_bytes = self.link.last().and_then(|primary| primary.uploaded_bytes);
-        self.round.store_run = self.store_run();
+        self.rounds.begin(cx.now(), self.watch.last_write().cloned().flatten(), self.upload_progress());
         // A survey reads the store's database twice more, and would only confirm what the primary says.
-        if let Some(SurveyResult::Behind { set, .. }) = self.situation
-            && self.round.failure.is_none()
-            && self.mirror.is_some()
-            && !self.awaits_takeover()
+        if let Some(&SurveyResult::Behind { set, .. }) = self.side.situation()
+            && self.rounds.failure().is_none()
+            && self.mirror.has_update()
+            && !self.side.awaits_takeover()
             && !self.is_in_doubt(cx.now())
         {
             return self.update_mirror(cx, set);
         }
         let (given, succession) = (self.given.clone(), self.succession.clone());
         let look = |io| async move { StandbyResult::Survey(survey::survey(&io, &given, &succession).await) };
-        self.reader = Some(self.tasks.spawn(cx, None, look));
+        self.rounds.set_reader(self.tasks.spawn(cx, None, look));
     }
 
     fn speak(&mut self, now: Instant) {
-        let state = match (&self.situation, self.own_set) {
+        let state = match (self.side.situation(), self.side.own_set()) {
             (Some(SurveyResult::Yielded(PairHeartbeat { stage: HeartbeatStage::Released, .. })), _) => {
                 PeerState::Released
             }
@@ -702,10 +590,10 @@ impl Standby {
             obstacle: self.own_obstacle(now).unwrap_or_default().into(),
             asked_ns: now.0,
             answered_ns: self.link.last().and_then(|primary| primary.answered_ns),
-            topics_version: self.topics.as_ref().map_or(0, |(version, _)| *version),
+            topics_version: self.topics.version(),
             features: topic_file::known_features().map(String::from).collect(),
-            store_run: Some(self.mirror.as_ref().map_or(0, |mirror| mirror.store_run)),
-            lost: self.mirror.as_ref().map(|mirror| mirror.lost.clone()).unwrap_or_default(),
+            store_run: Some(self.mirror.store_run()),
+            lost: self.mirror.lost().to_vec(),
             declines: self.why_it_declines(now).is_some(),
             link_addresses,
             ..LinkMessage::default()
@@ -715,9 +603,9 @@ impl Standby {
     /// Why this machine is not ready to take over, apart from the link. Anybody may see these messages, so they name
     /// neither the store nor a topic.
     fn own_obstacle(&self, now: Instant) -> Option<&'static str> {
-        Some(match &self.situation {
-            None if self.round.failure.is_none() && !self.is_store_away(now) => "the pair is starting",
-            None if self.own_set.is_some() => {
+        Some(match self.side.situation() {
+            None if self.rounds.failure().is_none() && !self.is_store_away(now) => "the pair is starting",
+            None if self.side.has_messages() => {
                 "this machine has served last, but reaches neither the store nor its standby, so it waits; to serve \
                  alone, start it with --copy in place of --pair"
             }
@@ -738,14 +626,18 @@ impl Standby {
                  its mirror aside"
             }
             Some(SurveyResult::Newer) => NEWER,
-            Some(SurveyResult::Behind { .. }) if !self.unreadable.is_empty() => NEWER,
+            Some(SurveyResult::Behind { .. }) if !self.mirror.is_readable() => NEWER,
             Some(SurveyResult::Behind { .. }) if self.is_store_away(now) => "the standby can't reach the store",
             Some(SurveyResult::Behind { .. }) if let Some(reason) = self.why_it_declines(now) => reason,
-            Some(SurveyResult::Behind { .. }) if self.round.failure.is_some() => {
+            Some(SurveyResult::Behind { .. }) if self.rounds.failure().is_some() => {
                 "the standby can't copy from the store"
             }
-            Some(SurveyResult::Behind { .. }) if self.awaits_takeover() => "the other machine is taking over",
-            Some(SurveyResult::Behind { .. }) if self.mirror.is_none() || self.is_store_remade() => STILL_COPYING,
+            Some(SurveyResult::Behind { .. }) if self.side.awaits_takeover() => "the other machine is taking over",
+            Some(SurveyResult::Behind { .. })
+                if !self.mirror.has_update() || self.mirror.is_store_remade(self.upload_progress()) =>
+            {
+                STILL_COPYING
+            }
             Some(SurveyResult::Behind { .. }) if !self.fitness.has_results() => {
                 "the standby checks its disk and the store"
             }
@@ -754,8 +646,7 @@ impl Standby {
     }
 
     fn is_store_away(&self, now: Instant) -> bool {
-        let hangs = self.polled.is_some_and(|(asked, is_running)| is_running && now.ms_since(asked) >= POLL_MS);
-        hangs || self.watch.has_poll_failed()
+        self.polls.hangs(now) || self.watch.has_poll_failed()
     }
 
     fn obstacle(&self, now: Instant) -> String {
@@ -778,15 +669,14 @@ impl Standby {
 
     /// For the metrics: for how long the primary has not written. `None`: the store can't be read, or is of no use.
     pub(crate) fn silent_ms(&self) -> Option<u64> {
-        let has_store =
-            matches!(self.situation, Some(SurveyResult::Behind { .. })) && self.watch.last_write().is_some();
+        let has_store = self.side.is_behind() && self.watch.last_write().is_some();
         has_store.then(|| self.watch.silent_ms())
     }
 
     /// Prints the obstacle if it has changed. A start that is about to serve prints nothing.
     fn report(&mut self, cx: &Context) {
         let now = cx.now();
-        if matches!(self.situation, None | Some(SurveyResult::Unused)) && !self.lacks_store(now) {
+        if matches!(self.side.situation(), None | Some(SurveyResult::Unused)) && !self.lacks_store(now) {
             return;
         }
         if self.reported.is_none() {
@@ -794,7 +684,7 @@ impl Standby {
             cx.report("STANDBY", [("store", FieldValue::Text(store))]);
         }
         let mut obstacle = self.obstacle(now);
-        let failure = self.round.failure.as_ref().or(self.fitness.error().map(|error| &error.detail));
+        let failure = self.rounds.failure().or(self.fitness.error().map(|error| &error.detail));
         obstacle.extend(failure.map(|failure| format!(": {failure}")));
         if self.reported.as_ref() != Some(&obstacle) {
             self.link.report(cx, &obstacle);
@@ -812,49 +702,22 @@ impl Standby {
         names: Option<&[Arc<str>]>,
     ) -> HandlerResult {
         let now = cx.now();
-        let unknown =
-            || RequestError::new(ErrorKind::AskPartner, "this is a standby, and it does not hear the primary");
-        let may_wait = self.decision.is_none() && op.deadline.is_none_or(|deadline| now < deadline);
+        let may_wait = self.ending.decision().is_none() && op.deadline.is_none_or(|deadline| now < deadline);
         let wait = |ms: u64| {
             let deadline = op.deadline.or(Some(now.after_ms(ms)));
             Ok(Outcome::Wait(Wait { causes: Vec::from([WakeCondition::Topics]), deadline, request: None }))
         };
-        let is_confirmed = self.confirmed >= op.received || names.is_some_and(|names| names.is_empty());
-        if !is_confirmed && may_wait && !self.is_in_doubt(now) {
+        if !self.topics.is_confirmed_for(op, names) && may_wait && !self.is_in_doubt(now) {
             if op.deadline.is_none() {
                 self.speak(now);
             }
             return wait(CONFIRM_MS);
         }
-        let (Some(primary), Some((_, topics)), Some(target)) = (self.link.last(), &self.topics, &self.link.target)
-        else {
-            return if may_wait { wait(FIND_PRIMARY_MS) } else { Err(unknown()) };
-        };
-        let may = |right, name: &str| cx.allows(op, right, name);
-        let view = |name: &Arc<str>| match topics.rows.get(name) {
-            // The error is the same whether the topic exists or not (P14).
-            _ if !may(Right::Observe, name) => {
-                let sentence = format!("{} has no right for the topic {name}", op.caller.principal().name());
-                Err(RequestError::new(Code::Denied, sentence))
-            }
-            Some(Some(row)) => Ok(row.view(may(Right::Consume, name))),
-            Some(None) => Err(RequestError::new(Code::Corrupt, format!("the topic {name} is damaged"))),
-            None if !is_confirmed => Err(unknown()),
-            None => Err(RequestError::new(Code::NoTopic, format!("there is no topic {name}"))),
-        };
-        let all: Vec<Arc<str>> = match names {
-            Some(names) => names.to_vec(),
-            None => topics.rows.keys().filter(|name| may(Right::Observe, name)).cloned().collect(),
-        };
-        let leader =
-            Node { id: node_of(target.key), address: primary.addresses.for_client(op.caller.listener()).into() };
-        Ok(Outcome::Done(Reply::Cluster(Box::new(Cluster {
-            id: topics.cluster_id,
-            standby: Some(Node { id: other_node(leader.id), address: op.caller.reached() }),
-            leader,
-            leader_epoch: topics.leader_epoch,
-            topics: all.into_iter().map(|name| (name.clone(), view(&name))).collect(),
-        }))))
+        match self.topics.describe(cx, op, &self.link, names) {
+            Some(cluster) => Ok(Outcome::Done(Reply::Cluster(Box::new(cluster)))),
+            None if may_wait => wait(FIND_PRIMARY_MS),
+            None => Err(primary_unheard()),
+        }
     }
 }
 
