@@ -13,12 +13,12 @@
 //! The copy must not fail for that: it need not have an index that is removed, and one that only it has goes with its
 //! segment or before a new one.
 
+use super::direct::format::Record;
 use super::names::FilePaths;
 use super::stream::{StreamEntry, changes_names};
 use crate::budget::account::Reservation;
 use crate::effect::{Effect, EffectId, FileId, IoError, IoErrorKind};
 use crate::format::layout;
-use crate::format::relay::Record;
 use crate::format::stamp::UploadStamp;
 use crate::io::{Io, IoResult};
 use crate::ordered::{OrderedMap, OrderedSet};
@@ -53,7 +53,7 @@ impl StoreBatching {
     }
 }
 
-/// The record of a relay log, which the follower of a store keeps in step with its effects (`relay_record.rs`).
+/// The record of a relay log, which the follower of a store keeps in step with its effects (`direct/record.rs`).
 struct FollowedRecord {
     file: FileId,
     record: Record,

@@ -10,11 +10,12 @@
 //! The old files go only when the new ones are complete and forced (crash story: *the copy that was emptied first*).
 
 use super::choose::look_at_replacement;
+use super::direct::record as relay_record;
 use super::transfer::{
     ResyncError, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, link_by_index,
     list,
 };
-use super::{Copies, HELD_NS, SharedCopies, relay_record, stamps, store, until};
+use super::{Copies, HELD_NS, SharedCopies, stamps, store, until};
 use crate::config::Config;
 use crate::damage::aside::{DamagedFolder, report};
 use crate::damage::heal::old_files::{CopyComparison, KeepReason};

@@ -5,9 +5,10 @@
 //!
 //! What is on disk if this is interrupted: `topics.new`, which no start serves.
 
-use super::replay::RelayEnd;
+use super::direct::RelayEnd;
 use super::transfer::{ReadMode, ResyncError, bring, common_length, copy_range, keep_only, list, make_dirs};
 use crate::addresses::ClientAddresses;
+use crate::effect::CopyId;
 use crate::effect::{Effect, IoError, IoErrorKind, Version};
 use crate::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::format::copies_file::Membership;
@@ -21,6 +22,9 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{RefCell, RefMut};
+
+/// The directory of `--data`. A standby mirrors the store there.
+pub(crate) const HOME: CopyId = CopyId(0);
 
 /// How many files the mirror updates at once. A takeover uses more, but here the primary has priority.
 const FILES_AT_ONCE: usize = 4;

@@ -17,8 +17,7 @@
 //!   `backlog.rs` and `stall.rs`.
 //! - `omitted.rs` remembers the copies that a start was not given.
 //! - `store_lag.rs`: how far a store may fall behind.
-//! - `relay.rs`: direct replication to the standby of a pair. `relay_record.rs` names its log in the store,
-//!   `direct.rs` shares the work between the two, `replay.rs` is for the takeover, and `promise.rs` for the status.
+//! - `direct/`: direct replication to the standby of a pair.
 //! - `run.rs` begins a new run when the members change.
 //!
 //! `maintenance/replication.rs` connects this with the rest of the broker.
@@ -26,7 +25,7 @@
 mod ahead;
 mod backlog;
 mod choose;
-mod direct;
+pub mod direct;
 mod follower;
 mod for_healing;
 pub(crate) mod handover;
@@ -36,10 +35,6 @@ mod make;
 mod mirror;
 mod names;
 pub(crate) mod omitted;
-mod promise;
-mod relay;
-pub(crate) mod relay_record;
-mod replay;
 mod run;
 pub mod settings_file;
 mod stall;
@@ -55,15 +50,11 @@ mod transfer;
 
 pub(crate) use choose::look_at_directory;
 pub use choose::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, StartOfCopy};
-pub(crate) use direct::RecordWork;
+pub use direct::{PairPromise, RelayChannel};
 pub use location::Location;
 pub(crate) use make::make_copy;
-pub(crate) use mirror::ConfirmedState;
 pub use mirror::Succession;
-pub use promise::PairPromise;
-pub use relay::RelayChannel;
-pub(crate) use relay::RelayState;
-pub(crate) use replay::RelayEnd;
+pub(crate) use mirror::{ConfirmedState, HOME};
 pub(crate) use run::{NotBegun, begin_run, end_run};
 pub use standby::Standby;
 pub use standby_schedule::{CopyAheadSchedule, StandbyAction, TakeoverSchedule};
@@ -88,10 +79,10 @@ use backlog::Backlog;
 use core::cell::RefCell;
 use core::future::poll_fn;
 use core::task::Poll;
+use direct::{Relay, RelayState};
 use follower::Follower;
 use in_flight::{InFlight, only_reads};
 use location::Locations;
-use relay::Relay;
 use stall::StallDetector;
 use stamps::Stamps;
 use stream::{EffectStream, changes_names, changes_open_file};

@@ -1,7 +1,7 @@
 //! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
 
+use super::direct::replay;
 use super::mirror::{ConfirmedState, Succession};
-use super::replay;
 use super::store::{read_stamp, read_text};
 use super::transfer::{
     ResyncError, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, keep_only, list, make_dirs,

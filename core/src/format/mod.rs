@@ -44,7 +44,6 @@ pub(crate) mod piece;
 pub mod producers;
 pub mod queue_state;
 pub mod record_batch;
-pub mod relay;
 pub mod scan;
 pub(crate) mod schedule;
 pub mod search;

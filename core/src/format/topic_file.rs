@@ -2,7 +2,6 @@
 //!
 //! A reader refuses an unknown format and an unknown key, because either can change the meaning of the other data.
 
-use super::relay;
 use crate::format::features::FrameFeatures;
 use crate::format::frame::LogId;
 use crate::format::{layout, names};
@@ -67,6 +66,8 @@ const PENDING_SETTINGS: &str = "pending_settings";
 /// The key of the table of Kafka's configs, and the feature of a file that has it.
 const KAFKA_CONFIGS: &str = "kafka_configs";
 const KAFKA_CONFIGS_FEATURE: &str = "kafka-configs";
+/// The feature that a store's `copies.toml` lists while the store names a relay log (`copies/direct/`).
+const RELAY_LOG_FEATURE: &str = "relay-log";
 
 /// The keys of [`DeletedQueues`], and the feature of a file that has them.
 const DELETED_QUEUES: &str = "deleted_queues";
@@ -386,12 +387,12 @@ pub(super) fn render_with_features(note: &str, lines: &str, features: FrameFeatu
 
 /// As [`render_with_features`], for the `copies.toml` of a store that names a relay log.
 pub(super) fn render_with_relay_log(note: &str, lines: &str, features: FrameFeatures) -> String {
-    render_listing(note, lines, &Vec::from_iter(KNOWN.into_iter().chain(features.names()).chain([relay::FEATURE])))
+    render_listing(note, lines, &Vec::from_iter(KNOWN.into_iter().chain(features.names()).chain([RELAY_LOG_FEATURE])))
 }
 
 /// Whether the store with this `copies.toml` can have a record that names a relay log.
 pub(crate) fn names_relay_log(file: &[u8]) -> bool {
-    names(file, relay::FEATURE)
+    names(file, RELAY_LOG_FEATURE)
 }
 
 fn render_listing(note: &str, lines: &str, features: &[&str]) -> String {
@@ -420,14 +421,14 @@ fn names(file: &[u8], feature: &str) -> bool {
 
 /// The features of directories and of their files that this version knows, beside those of settings.
 pub(crate) fn known_features() -> impl Iterator<Item = &'static str> {
-    KNOWN.into_iter().chain(FrameFeatures::all_names()).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE, relay::FEATURE])
+    KNOWN.into_iter().chain(FrameFeatures::all_names()).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE, RELAY_LOG_FEATURE])
 }
 
 /// Says what this version lacks for a `plimsoll.toml` or `copies.toml` of an unknown format.
 pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
     let features = Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).unwrap_or_default();
     let is_known = |name: &str| {
-        WHILE_STAGED.contains(&name) || FrameFeatures::all_names().contains(&name) || name == relay::FEATURE
+        WHILE_STAGED.contains(&name) || FrameFeatures::all_names().contains(&name) || name == RELAY_LOG_FEATURE
     };
     match features.iter().find(|feature| !is_known(feature)) {
         Some(feature) => format!("needs the feature {feature}, which this version does not have"),
@@ -475,7 +476,7 @@ impl<'a> Keys<'a> {
             return keys.of_first_format(file, known);
         }
         let mut optional = FrameFeatures::all_names().to_vec();
-        optional.extend(names_relay_log(file).then_some(relay::FEATURE));
+        optional.extend(names_relay_log(file).then_some(RELAY_LOG_FEATURE));
         let keys = keys.with_features(file, known, &KNOWN, &optional)?;
         keys.get(CHECKSUM)?;
         Ok(keys)

@@ -4,7 +4,6 @@
 //! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
 
 mod alone;
-mod direct;
 
 use crate::api::Level;
 use crate::config::TAKEOVER_AFTER_MS_MIN;
@@ -12,12 +11,14 @@ use crate::context::notice::Notice;
 use crate::context::tasks::Tasks;
 use crate::context::timers::Timer;
 use crate::context::{Context, Phase};
+use crate::copies::direct::{DirectState, RecordWork, record, wants_relay};
 use crate::copies::{
-    Choice, Copies, CopyState, CopyStatus, Location, NotBegun, PrimaryHealth, ResyncError, SharedCopies, begin_run,
-    end_run, make_copy, show_life, stamps,
+    Choice, Copies, CopyState, CopyStatus, Location, NotBegun, PairPromise, PrimaryHealth, RelayChannel, ResyncError,
+    SharedCopies, begin_run, end_run, make_copy, show_life, stamps,
 };
 use crate::damage::running_copies::reader;
 use crate::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
+use crate::event::RelayEvent;
 use crate::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::format::layout;
 use crate::format::stamp::UploadStamp;
@@ -35,7 +36,6 @@ use alloc::vec::Vec;
 use alone::AloneState;
 use core::cell::RefCell;
 use core::mem;
-use direct::DirectState;
 
 /// How often the broker checks whether the copies answer.
 const LOOK_MS: u64 = 100;
@@ -159,8 +159,49 @@ impl Replication {
 
     pub(crate) fn health(&self, cx: &Context) -> PrimaryHealth {
         let copies = self.copies.borrow();
-        let (relay, promise) = (copies.relay_state(Replication::wants_relay(cx)), self.promise(cx));
+        let (relay, promise) = (copies.relay_state(wants_relay(cx)), self.promise(cx));
         PrimaryHealth { relay, promise, ..copies.health(cx.now().0) }
+    }
+
+    /// Called at the end of a primary's start, before any partition exists.
+    pub(crate) fn begin_as_primary(&mut self, cx: &mut Context) {
+        self.copies.borrow_mut().begin_direct();
+        let copies = self.copies();
+        self.tasks.spawn(cx, None, |io| async move {
+            let _ = stamps::extend_direct(io, copies).await;
+            ReplicationResult::ExtensionOfDirect
+        });
+    }
+
+    pub(crate) fn promise(&self, cx: &Context) -> PairPromise {
+        self.copies.borrow().pair_promise(cx)
+    }
+
+    /// Prints the promise if it has changed. Only heartbeats and orders do this, because each start passes through several.
+    fn report_promise(&mut self, cx: &Context) {
+        self.direct.report_promise(cx, self.promise(cx), self.lacks_copies_since(cx));
+    }
+
+    pub(crate) fn relay_event(&mut self, cx: &Context, event: RelayEvent) {
+        self.copies.borrow_mut().relay_event(cx, event);
+    }
+
+    pub(crate) fn take_relay_output(&self) -> RelayChannel {
+        self.copies.borrow_mut().relay.channel.take()
+    }
+
+    /// Starts the task that the store's record of a relay log needs.
+    fn advance_relay_record(&mut self, cx: &mut Context) {
+        let Some((work, store)) = self.direct.next_record_work(cx, &mut self.copies.borrow_mut()) else { return };
+        let copies = self.copies();
+        let task = self.tasks.spawn(cx, None, |io| async move {
+            let done = match work {
+                RecordWork::Open => record::open(io, copies, store).await,
+                RecordWork::Close => record::close(io, copies, store).await,
+            };
+            ReplicationResult::Record(store, done)
+        });
+        self.copies.borrow_mut().relay.task = Some(task);
     }
 
     /// Takes effect with the next heartbeat, unless the broker hands over.
@@ -425,7 +466,7 @@ impl Replication {
         for (copy, silence_ms) in too_silent {
             self.lose(cx, copy, &format!("it has not answered for {silence_ms} ms"));
         }
-        self.close_silent_relay(cx);
+        self.copies.borrow_mut().close_silent_relay(cx);
         let news = self.copies.borrow_mut().note_silent_store(now.0, timeout_ms);
         if let Some(name) = news {
             let reason = format!("the store has not answered for {timeout_ms} ms; nobody waits for it until it does");
@@ -460,7 +501,7 @@ impl Replication {
         if !cx.is_serving() {
             return;
         }
-        self.close_silent_relay(cx);
+        self.copies.borrow_mut().close_silent_relay(cx);
         if cx.is_primary && cx.serving_since() < Some(cx.now()) {
             self.report_promise(cx);
         }

@@ -8,8 +8,9 @@ use crate::acl::UserRegistry;
 use crate::acl::record::{self, AccessRecord};
 use crate::addresses::{ClientAddresses, ListenerAddress, ListenerId};
 use crate::api::TopicView;
-use crate::copies::{PairPromise, RelayState};
-use crate::format::relay;
+use crate::copies::PairPromise;
+use crate::copies::direct::RelayState;
+use crate::copies::direct::format::{parse_id, render_id};
 use crate::format::stamp::UploadStamp;
 use crate::ordered::OrderedMap;
 use alloc::format;
@@ -138,8 +139,8 @@ impl LinkMessage {
             RelayState::Unknown => String::new(),
             RelayState::Unneeded => "relay unneeded\n".into(),
             RelayState::Wanted => "relay wanted\n".into(),
-            RelayState::Opening(id) => format!("relay opening {}\n", relay::render_id(id)),
-            RelayState::Open(id) => format!("relay open {}\n", relay::render_id(id)),
+            RelayState::Opening(id) => format!("relay opening {}\n", render_id(id)),
+            RelayState::Open(id) => format!("relay open {}\n", render_id(id)),
         };
         text.extend(self.promise.map(|promise| format!("promise {}\n", promise.word())));
         text.extend(self.lost.iter().map(|path| format!("lost {path}\n")));
@@ -196,7 +197,7 @@ impl LinkMessage {
                 "store-run" => message.store_run = Some(value.parse().ok()?),
                 "stored" => message.stored = Some(UploadStamp::parse(value)?),
                 "relay" => {
-                    message.relay = match (words.next()?, words.next().and_then(relay::parse_id)) {
+                    message.relay = match (words.next()?, words.next().and_then(parse_id)) {
                         ("unneeded", _) => RelayState::Unneeded,
                         ("wanted", _) => RelayState::Wanted,
                         ("opening", Some(id)) => RelayState::Opening(id),

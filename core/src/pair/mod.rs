@@ -3,7 +3,7 @@
 //!
 //! The store is the only fence (P19). A **link** between the two makes things quicker: the standby learns of a failure
 //! without a request to the store, and both learn what to tell Kafka's clients. With direct replication the standby
-//! also keeps a **relay log** of what is on its way to the store.
+//! also keeps a **relay log** of what is on its way to the store (`copies/direct/`).
 //!
 //! Every process of a pair begins as a broker that stands by, and ends that with a [`Decision`]. A primary that is
 //! fenced or has switched over begins anew.
@@ -16,7 +16,6 @@
 //! | `set_aside.rs` | makes a standby's directory of a superseded one, and keeps what only that has |
 //! | `old_mirror.rs` | keeps a mirror from which the store does not descend |
 //! | `fitness.rs` | the probes with which the standby shows that it can take over |
-//! | `relay_log.rs` | the standby's side of direct replication |
 //! | `watch.rs` | decides when to take over |
 //! | `link.rs`, `message.rs` | what the two tell each other |
 //! | `compared.rs`, `protection.rs` | the settings that the two compare, and those that a successor may have to hold |
@@ -35,7 +34,6 @@ mod old_mirror;
 mod primary;
 mod protection;
 mod proxy;
-mod relay_log;
 mod set_aside;
 mod standby;
 mod survey;

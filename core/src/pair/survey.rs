@@ -3,8 +3,8 @@
 use super::link::LinkTarget;
 use super::old_mirror;
 use super::set_aside::{self, SetAsideSource, StoreAtTakeover, ends_in_store};
-use crate::copies::relay_record::{self, StoredRecord};
-use crate::copies::{Given, ResyncError, Succession, look_at_directory, show_life, store};
+use crate::copies::direct::record::{self as relay_record, StoredRecord};
+use crate::copies::{Given, HOME, ResyncError, Succession, look_at_directory, show_life, store};
 use crate::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::format::copies_file::Membership;
@@ -21,9 +21,6 @@ use crate::recovery::membership::{self, MembershipError};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-
-/// The directory of `--data`. A standby mirrors the store there.
-pub(super) const HOME: CopyId = CopyId(0);
 
 /// What a machine is to do.
 #[derive(Clone, PartialEq, Eq, Debug)]

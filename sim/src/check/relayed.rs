@@ -2,9 +2,9 @@
 
 use crate::disk::SimDisk;
 use bytes::Bytes;
+use plimsoll_core::copies::direct::format::{Action, Block, Change, Record, parse_segment_name};
 use plimsoll_core::effect::{Effect, FileId};
 use plimsoll_core::format::layout;
-use plimsoll_core::format::relay::{self, Action, Block, Change, Record};
 
 /// The store with all changes that the standby has forced. `None`: the store names no relay log of this standby.
 pub(crate) fn store_with_relay_log(mut store: SimDisk, standby: &SimDisk) -> Option<SimDisk> {
@@ -13,7 +13,7 @@ pub(crate) fn store_with_relay_log(mut store: SimDisk, standby: &SimDisk) -> Opt
     for name in standby.forced_names(layout::RELAY)? {
         let segment = standby.forced_file(&format!("{}/{name}", layout::RELAY), 0, u64::MAX).unwrap_or_default();
         let mut input = &segment[..];
-        let is_named = relay::parse_segment_name(&name).is_some_and(|(id, _)| id == record.id);
+        let is_named = parse_segment_name(&name).is_some_and(|(id, _)| id == record.id);
         while let Some(Block { previous, last, mut changes }) = Block::find(&mut input, record.id).filter(|_| is_named)
         {
             if previous > end {

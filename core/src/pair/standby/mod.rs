@@ -26,9 +26,8 @@ pub use ending::Decision;
 use super::fitness::Fitness;
 use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of};
 use super::message::{LinkMessage, PeerState};
-use super::relay_log::RelayLog;
 use super::set_aside;
-use super::survey::{self, HOME, MirrorResult, SurveyResult, store_of};
+use super::survey::{self, MirrorResult, SurveyResult, store_of};
 use super::watch::{FailureDetector, TakeoverReason};
 use crate::api::Reply;
 use crate::config::TAKEOVER_AFTER_MS_MIN;
@@ -36,7 +35,8 @@ use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::context::tasks::Tasks;
 use crate::context::timers::Timer;
-use crate::copies::{ConfirmedState, Given, RelayChannel, ResyncError, Succession};
+use crate::copies::direct::RelayLog;
+use crate::copies::{ConfirmedState, Given, HOME, RelayChannel, ResyncError, Succession};
 use crate::effect::{Effect, FieldValue, IoErrorKind};
 use crate::event::{LinkEvent, RelayEvent};
 use crate::format::alive::{HeartbeatStage, PairHeartbeat};
@@ -235,7 +235,7 @@ impl Standby {
             self.watch.heard(message.state);
             self.remember_primary(&message);
             if self.keeps_relay_log() {
-                self.relay_log.heard(cx, &message);
+                self.relay_log.heard(cx, message.relay, Instant(message.asked_ns));
             }
             self.topics.heard(cx, message);
         }

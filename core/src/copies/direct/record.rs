@@ -1,4 +1,4 @@
-//! The store's record of a relay log (`relay.rs`). It is a file among the store's topics, so a rebuild exchanges both
+//! The store's record of a relay log (`sender.rs`). It is a file among the store's topics, so a rebuild exchanges both
 //! together. The store's follower keeps its position current.
 //!
 //! What the store has if the primary fails:
@@ -7,12 +7,12 @@
 //!   standby has. No acknowledgement has counted yet.
 //! - While it closes: the record and all that was acknowledged, or only the feature.
 
-use super::relay::Stage;
-use super::store::read_text;
-use super::{SharedCopies, until};
+use super::format::Record;
+use super::sender::Stage;
+use crate::copies::store::read_text;
+use crate::copies::{SharedCopies, until};
 use crate::effect::{CopyId, IoError, IoErrorKind};
 use crate::format::layout;
-use crate::format::relay::Record;
 use crate::io::opened::OpenFile;
 use crate::io::{Io, IoResult, StorageError};
 use crate::recovery::membership;
@@ -27,7 +27,7 @@ pub(crate) enum StoredRecord {
     Damaged,
 }
 
-/// Reads the record. Call this after reading the store's `copies.toml`.
+/// Reads the record, if the store's `copies.toml` has said that there can be one.
 pub(crate) async fn read(store: &Io) -> IoResult<StoredRecord> {
     if !store.has_seen_relay_log() {
         return Ok(StoredRecord::None);
@@ -96,7 +96,7 @@ async fn create(store: &Io, copies: &SharedCopies, id: CopyId, root: &str) -> Io
 // ---- a rebuild of the store ----
 
 /// Called after the claim. Returns whether the store's old topics have a record, so that they must stay as they are.
-pub(super) async fn check_before_rebuild(store: &Io, copies: &SharedCopies) -> IoResult<bool> {
+pub(in crate::copies) async fn check_before_rebuild(store: &Io, copies: &SharedCopies) -> IoResult<bool> {
     let stored = read(store).await?;
     let mut copies = copies.borrow_mut();
     // The store was emptied or put back. The relay log alone would not survive the loss of the primary.
@@ -111,7 +111,7 @@ pub(super) async fn check_before_rebuild(store: &Io, copies: &SharedCopies) -> I
 
 /// Gives the new topics a record if they lack something that the standby may acknowledge. Call this while the follower
 /// is paused. Returns whether they have one.
-pub(super) async fn add_to_new_topics(store: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<bool> {
+pub(in crate::copies) async fn add_to_new_topics(store: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<bool> {
     let position = copies.borrow_mut().making(id).begun();
     let stage = copies.borrow().relay.stage();
     match stage {
@@ -122,7 +122,7 @@ pub(super) async fn add_to_new_topics(store: &Io, copies: &SharedCopies, id: Cop
 }
 
 /// The error of a takeover that can't get all that was answered.
-pub(super) fn lacks_relay_log(what: &str) -> IoError {
+pub(in crate::copies) fn lacks_relay_log(what: &str) -> IoError {
     let detail = format!(
         "its last messages are in the relay log of its standby, and {what}; start the primary or that standby with \
          --pair; if both are gone for good, start this machine with --pair and send it the signal USR1, which loses \

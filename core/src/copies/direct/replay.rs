@@ -4,13 +4,13 @@
 //! record is written before and after each change of a name. So the next attempt repeats either writes, which gives
 //! the same bytes, or that one change, which finds its work done.
 
-use super::relay_record::{self, StoredRecord, lacks_relay_log};
-use super::transfer::ResyncError;
+use super::format::{Action, Block, Change, Record, parse_segment_name, segment_path};
+use super::record::{self, StoredRecord, lacks_relay_log};
+use crate::copies::transfer::ResyncError;
 use crate::effect::{Effect, IoError, IoErrorKind};
 use crate::format::features::FrameFeatures;
 use crate::format::frame::LogId;
 use crate::format::layout;
-use crate::format::relay::{self, Action, Block, Change, Record};
 use crate::io::opened::OpenFile;
 use crate::io::reading::{list_or_nothing, read_whole};
 use crate::io::{Io, IoResult, StorageError};
@@ -48,7 +48,7 @@ impl<'a> LogReader<'a> {
     async fn open(home: &'a Io, record: Record, known_end: Option<RelayEnd>) -> IoResult<LogReader<'a>> {
         let mut bases = VecDeque::new();
         for entry in list_or_nothing(home, layout::RELAY).await? {
-            let Some((_, base)) = relay::parse_segment_name(&entry.name).filter(|(id, _)| *id == record.id) else {
+            let Some((_, base)) = parse_segment_name(&entry.name).filter(|(id, _)| *id == record.id) else {
                 continue;
             };
             // The store has all of the earlier segments, and a power loss can bring back any that were trimmed.
@@ -82,7 +82,7 @@ impl<'a> LogReader<'a> {
             self.defect = Some(DAMAGED);
             return Ok(None);
         }
-        let file = read_whole(self.home, &relay::segment_path(self.id, base)).await?.unwrap_or_default();
+        let file = read_whole(self.home, &segment_path(self.id, base)).await?.unwrap_or_default();
         let (mut input, mut changes) = (&file[..], Vec::new());
         while let Some(block) = Block::find(&mut input, self.id) {
             // A later block was written only after the missing one had been forced, so that one is not torn.
@@ -102,12 +102,12 @@ impl<'a> LogReader<'a> {
 
 /// Returns the error for a takeover that would lack the relay log. Call this before the claim, which would fence a
 /// primary for nothing.
-pub(super) async fn objection(
+pub(in crate::copies) async fn objection(
     store: &Io,
     home: &Io,
     known_end: Option<RelayEnd>,
 ) -> Result<Option<IoError>, ResyncError> {
-    let record = match relay_record::read(store).await.map_err(ResyncError::Source)? {
+    let record = match record::read(store).await.map_err(ResyncError::Source)? {
         StoredRecord::None => return Ok(None),
         StoredRecord::Damaged => return Ok(Some(damaged_record())),
         StoredRecord::Valid(record) => record,
@@ -121,8 +121,12 @@ pub(super) async fn objection(
 
 /// Replays as much of the relay log as this machine has. Returns the error for a takeover that must lose nothing. The
 /// record stays, and the features of the changes are added to [`Io::features`].
-pub(super) async fn replay(store: &Io, home: &Io, known_end: Option<RelayEnd>) -> Result<Option<IoError>, ResyncError> {
-    let record = match relay_record::read(store).await.map_err(ResyncError::Source)? {
+pub(in crate::copies) async fn replay(
+    store: &Io,
+    home: &Io,
+    known_end: Option<RelayEnd>,
+) -> Result<Option<IoError>, ResyncError> {
+    let record = match record::read(store).await.map_err(ResyncError::Source)? {
         StoredRecord::None => return Ok(None),
         StoredRecord::Damaged => return Ok(Some(damaged_record())),
         StoredRecord::Valid(record) => record,

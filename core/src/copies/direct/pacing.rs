@@ -4,9 +4,10 @@
 //! may wait for it. Beyond that they wait for the store, or producers would cause one rebuild after another. A store
 //! that has stalled holds up nothing: then only the size of the relay log is the limit.
 
-use super::follower::{Follower, StoreBatching};
-use super::relay::{RelayState, Stage};
-use super::{Copies, Copy, PairPromise};
+use super::promise::PairPromise;
+use super::sender::{RelayState, Stage};
+use crate::copies::follower::{Follower, StoreBatching};
+use crate::copies::{Copies, Copy};
 use crate::effect::CopyId;
 use crate::format::frame::LogId;
 
@@ -70,16 +71,16 @@ impl Copies {
     }
 
     /// Whether the relay log takes the place of this store, which has stalled.
-    pub(super) fn is_bypassed(&self, store: &Copy, now_ns: u64) -> bool {
+    pub(in crate::copies) fn is_bypassed(&self, store: &Copy, now_ns: u64) -> bool {
         self.relay.counts() && store.is_silent_for(now_ns, STALLED_NS)
     }
 
-    pub(super) fn store_follower(&self) -> Option<&Follower> {
+    pub(in crate::copies) fn store_follower(&self) -> Option<&Follower> {
         self.copies[&self.store()?].follower.as_ref()
     }
 
     /// Decides whether replies may go ahead of the store, and gives up a standby that is slower than the store.
-    pub(super) fn pace_relay(&mut self, now_ns: u64) {
+    pub(in crate::copies) fn pace_relay(&mut self, now_ns: u64) {
         if self.relay.stage().is_none() {
             return;
         }
@@ -96,7 +97,7 @@ impl Copies {
     }
 
     /// How the store's effects are gathered now. `interval_ns`: the setting `--store-interval`.
-    pub(super) fn store_batching(&self, now_ns: u64, interval_ns: u64) -> StoreBatching {
+    pub(in crate::copies) fn store_batching(&self, now_ns: u64, interval_ns: u64) -> StoreBatching {
         let plain = StoreBatching::new(self.awaited, interval_ns, self.waiting_bytes_max);
         if !self.relay.counts() {
             plain

@@ -3,14 +3,11 @@
 //!
 //! A *position* counts the effects on the primary's topics since its process began (`copies/stream.rs`).
 
-use super::frame::LogId;
-use super::layout;
+use crate::format::frame::LogId;
+use crate::format::layout;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-
-/// The feature that a store's `copies.toml` lists while the store has a record.
-pub(crate) const FEATURE: &str = "relay-log";
 
 /// The file `topics/.relay` in a store: what the store lacks is in the relay log with this id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,19 +1,19 @@
 //! Direct replication on the standby: appends what the primary sends to a relay log, forces it, and acknowledges it.
-//! `copies/relay.rs` has the life of a session.
+//! `sender.rs` has the life of a session.
 //!
 //! What is on disk if the power fails: every acknowledged block, then perhaps a torn one. Segments that were trimmed
 //! and logs that were removed can come back. The store names none of those, or has their changes.
 
-use super::message::LinkMessage;
-use super::survey::HOME;
+use super::format::{Batch, Block, parse_segment_name, segment_path};
+use super::replay::RelayEnd;
+use super::sender::{RelayChannel, RelayState};
 use crate::context::Context;
 use crate::context::tasks::Tasks;
-use crate::copies::{RelayChannel, RelayEnd, RelayState, Succession};
+use crate::copies::mirror::{HOME, Succession};
 use crate::effect::{Effect, FieldValue, IoError, IoErrorKind, ZEROED_BYTES_MAX};
 use crate::event::RelayEvent;
 use crate::format::frame::LogId;
 use crate::format::layout;
-use crate::format::relay::{self, Batch, Block};
 use crate::io::opened::OpenFile;
 use crate::io::reading::list_or_nothing;
 use crate::io::{Io, IoResult, StorageError, TaskId, TaskOwner};
@@ -58,8 +58,8 @@ enum RelayResult {
     Swept(IoResult<()>),
 }
 
-pub(super) struct RelayLog {
-    pub(super) channel: RelayChannel,
+pub(crate) struct RelayLog {
+    pub(crate) channel: RelayChannel,
     session: Option<Session>,
     /// At most one runs, so a sweep never meets a log that is being created.
     tasks: Tasks<RelayResult>,
@@ -72,7 +72,7 @@ pub(super) struct RelayLog {
 }
 
 impl RelayLog {
-    pub(super) fn new(succession: Succession) -> RelayLog {
+    pub(crate) fn new(succession: Succession) -> RelayLog {
         RelayLog {
             channel: RelayChannel::default(),
             session: None,
@@ -85,7 +85,7 @@ impl RelayLog {
     }
 
     /// Acknowledges nothing more. A takeover reads the log after this, so it finds all that was acknowledged.
-    pub(super) fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         (self.session, self.tasks) = (None, Tasks::new(TaskOwner::Pair));
         self.channel.close();
     }
@@ -97,11 +97,10 @@ impl RelayLog {
         self.channel.close();
     }
 
-    /// Follows what the primary says on the link.
-    pub(super) fn heard(&mut self, cx: &mut Context, primary: &LinkMessage) {
-        let asked = Instant(primary.asked_ns);
+    /// Follows what the primary says on the link, in answer to the message that was sent at `asked`.
+    pub(crate) fn heard(&mut self, cx: &mut Context, primary: RelayState, asked: Instant) {
         let own = self.session.as_ref().and_then(|session| session.id);
-        let (named, is_settled) = match primary.relay {
+        let (named, is_settled) = match primary {
             RelayState::Unknown => (None, false),
             RelayState::Unneeded | RelayState::Wanted => (None, true),
             RelayState::Opening(id) => (Some(id), false),
@@ -117,11 +116,11 @@ impl RelayLog {
             self.tasks.spawn(cx, None, |io| async move { RelayResult::Swept(sweep(&io.on_copy(HOME), own).await) });
         }
         let is_free = self.session.is_none() && self.tasks.is_empty() && self.not_before <= cx.now();
-        self.channel.is_wanted = primary.relay == RelayState::Wanted && is_free;
+        self.channel.is_wanted = primary == RelayState::Wanted && is_free;
     }
 
     /// Shows the primary that the connection lasts.
-    pub(super) fn tick(&mut self) {
+    pub(crate) fn tick(&mut self) {
         if let Some(forced) = self.session.as_ref().and_then(|session| session.forced) {
             self.acknowledge(forced);
         }
@@ -132,7 +131,7 @@ impl RelayLog {
     }
 
     /// `is_standby`: this machine has no messages of its own, and has not stopped.
-    pub(super) fn event(&mut self, cx: &mut Context, event: RelayEvent, is_standby: bool) {
+    pub(crate) fn event(&mut self, cx: &mut Context, event: RelayEvent, is_standby: bool) {
         match event {
             RelayEvent::Connected => {
                 self.close(cx.now());
@@ -154,7 +153,7 @@ impl RelayLog {
         self.advance(cx);
     }
 
-    pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
         match self.tasks.resume(task) {
             None => return,
             Some(RelayResult::Written(id, written)) => self.written(cx, id, written),
@@ -289,7 +288,7 @@ impl LogWriter {
         if self.can_trim(confirmed)
             && let Some((base, _)) = self.closed.pop_front()
         {
-            home.remove(&relay::segment_path(self.id, base)).await?;
+            home.remove(&segment_path(self.id, base)).await?;
         }
         if block.changes.is_empty() {
             return Ok(self);
@@ -331,7 +330,7 @@ impl LogWriter {
 }
 
 async fn create_segment(home: &Io, id: LogId, base: u64) -> IoResult<OpenFile> {
-    let segment = OpenFile::create(home, relay::segment_path(id, base)).await?;
+    let segment = OpenFile::create(home, segment_path(id, base)).await?;
     home.force_all(&[segment.file], &[layout::RELAY.into()]).await?;
     Ok(segment)
 }
@@ -340,7 +339,7 @@ async fn create_segment(home: &Io, id: LogId, base: u64) -> IoResult<OpenFile> {
 async fn sweep(home: &Io, kept: Option<LogId>) -> IoResult<()> {
     let Some(kept) = kept else { return files::remove_tree(home, layout::RELAY).await };
     for entry in list_or_nothing(home, layout::RELAY).await? {
-        if relay::parse_segment_name(&entry.name).is_some_and(|(id, _)| id != kept) {
+        if parse_segment_name(&entry.name).is_some_and(|(id, _)| id != kept) {
             home.remove(&layout::join(layout::RELAY, &entry.name)).await?;
         }
     }

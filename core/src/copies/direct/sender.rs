@@ -4,19 +4,17 @@
 //! Each connection is one *session*, with a relay log of its own that is never reopened:
 //!
 //! 1. The standby forces the empty log.
-//! 2. The primary writes the log's id into the store (`relay_record.rs`). From then on nobody can take over without
+//! 2. The primary writes the log's id into the store (`record.rs`). From then on nobody can take over without
 //!    that log, so the standby's acknowledgements count.
 //! 3. When the connection ends, they count no more. The record is removed once the store has all earlier changes.
-//!
-//! `pair/relay_log.rs` is the standby's side, and `replay.rs` that of a takeover.
 
-use super::names::FilePaths;
-use super::stream::StreamEntry;
+use super::format::{Action, Batch, Change, Record, take_number};
 use crate::budget::account::Reservation;
+use crate::copies::names::FilePaths;
+use crate::copies::stream::StreamEntry;
 use crate::effect::Effect;
 use crate::format::features::FrameFeatures;
 use crate::format::frame::LogId;
-use crate::format::relay::{self, Action, Batch, Change, Record};
 use crate::io::TaskId;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -68,7 +66,7 @@ pub(crate) enum RelayState {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Stage {
+pub(in crate::copies) enum Stage {
     /// The standby has not forced its empty relay log yet.
     Connecting,
     /// The record is being written.
@@ -120,18 +118,18 @@ pub(crate) struct Relay {
     /// The task that writes or removes the record.
     pub(crate) task: Option<TaskId>,
     /// The features of the format that the next change may need.
-    pub(super) features: FrameFeatures,
+    pub(in crate::copies) features: FrameFeatures,
     /// The memory of all batches that are not acknowledged.
     memory: Reservation,
 }
 
 impl Relay {
-    pub(super) fn new(memory: Reservation) -> Relay {
+    pub(in crate::copies) fn new(memory: Reservation) -> Relay {
         Relay { channel: RelayChannel::default(), session: None, task: None, features: FrameFeatures::NONE, memory }
     }
 
     /// `None`: there is no session.
-    pub(super) fn stage(&self) -> Option<Stage> {
+    pub(in crate::copies) fn stage(&self) -> Option<Stage> {
         self.session.as_ref().map(|session| session.stage)
     }
 
@@ -140,32 +138,32 @@ impl Relay {
         self.stage() == Some(Stage::Counting)
     }
 
-    pub(super) fn base(&self) -> u64 {
+    pub(in crate::copies) fn base(&self) -> u64 {
         self.session.as_ref().map_or(0, |session| session.base)
     }
 
     /// The session's record for a store that has everything up to `position`.
-    pub(super) fn record_at(&self, position: u64) -> Option<Record> {
+    pub(in crate::copies) fn record_at(&self, position: u64) -> Option<Record> {
         self.session.as_ref().map(|session| Record { id: session.id, position, acknowledged: session.acknowledged })
     }
 
     /// Whether a store with this record and the relay log together have everything that was acknowledged.
-    pub(super) fn continues(&self, record: Record) -> bool {
+    pub(in crate::copies) fn continues(&self, record: Record) -> bool {
         self.session.as_ref().is_some_and(|it| it.id == record.id && it.told_confirmed <= record.position)
     }
 
-    pub(super) fn waiting_bytes(&self) -> u64 {
+    pub(in crate::copies) fn waiting_bytes(&self) -> u64 {
         self.memory.bytes()
     }
 
     /// The position up to which the relay log has every change, if it counts. `end`: the end of the stream.
-    pub(super) fn position(&self, end: u64) -> Option<u64> {
+    pub(in crate::copies) fn position(&self, end: u64) -> Option<u64> {
         let session = self.session.as_ref().filter(|session| session.stage == Stage::Counting)?;
         let first_missing = session.sent.front().map(|it| it.first).or(session.queued.front().map(|it| it.first));
         Some(first_missing.map_or(end, |first| first - 1))
     }
 
-    pub(super) fn is_late(&self, now_ns: u64) -> bool {
+    pub(in crate::copies) fn is_late(&self, now_ns: u64) -> bool {
         let oldest = self.session.as_ref().and_then(|session| session.sent.front());
         oldest.is_some_and(|oldest| oldest.sent_ns + LATE_NS <= now_ns)
     }
@@ -185,7 +183,7 @@ impl Relay {
     // ---- the life of a session ----
 
     /// Begins a session on a new connection. `base`: the end of the stream.
-    pub(super) fn begin(&mut self, now_ns: u64, id: LogId, base: u64) {
+    pub(in crate::copies) fn begin(&mut self, now_ns: u64, id: LogId, base: u64) {
         debug_assert!(self.session.is_none(), "a session begins only when the store names no earlier one");
         self.channel = RelayChannel::default();
         self.channel.outbox.push(encode(Batch { last: base, confirmed: 0, body: &id }));
@@ -207,7 +205,7 @@ impl Relay {
     }
 
     /// Called when the store has confirmed the record.
-    pub(super) fn begin_counting(&mut self) {
+    pub(in crate::copies) fn begin_counting(&mut self) {
         if let Some(session) = self.connected() {
             debug_assert_eq!(
                 session.stage,
@@ -219,7 +217,7 @@ impl Relay {
     }
 
     /// Ends the connection. `end`: the end of the stream.
-    pub(super) fn close(&mut self, end: u64) {
+    pub(in crate::copies) fn close(&mut self, end: u64) {
         let Some(session) = self.connected() else { return };
         (session.queued, session.sent) = Default::default();
         match session.stage {
@@ -232,13 +230,13 @@ impl Relay {
     }
 
     /// Called when the store has no record any more.
-    pub(super) fn forget(&mut self) {
+    pub(in crate::copies) fn forget(&mut self) {
         debug_assert!(self.connected().is_none(), "the record stays while acknowledgements can count");
         self.session = None;
     }
 
     /// `has_store`: the store is a member, so it has no record without a session.
-    pub(super) fn state(&self, has_store: bool, is_wanted: bool) -> RelayState {
+    pub(in crate::copies) fn state(&self, has_store: bool, is_wanted: bool) -> RelayState {
         match &self.session {
             Some(Session { id, stage: Stage::Connecting | Stage::Recording, .. }) => RelayState::Opening(*id),
             Some(Session { id, stage: Stage::Counting, .. }) => RelayState::Open(*id),
@@ -251,7 +249,7 @@ impl Relay {
     // ---- sending ----
 
     /// Takes the next entry of the stream. `names`: the open files at its position.
-    pub(super) fn push(&mut self, entry: &StreamEntry, names: &FilePaths) {
+    pub(in crate::copies) fn push(&mut self, entry: &StreamEntry, names: &FilePaths) {
         let features = self.features;
         let Some(session) = self.connected() else { return };
         // The standby forces while the primary does.
@@ -276,14 +274,14 @@ impl Relay {
     }
 
     /// Notes that a reply waits for the changes up to this position.
-    pub(super) fn need(&mut self, position: u64) {
+    pub(in crate::copies) fn need(&mut self, position: u64) {
         if let Some(session) = &mut self.session {
             session.needed = session.needed.max(position);
         }
     }
 
     /// Sends the batches that are due. `confirmed`: the position in the last record that the store has kept.
-    pub(super) fn send(&mut self, now_ns: u64, confirmed: u64) {
+    pub(in crate::copies) fn send(&mut self, now_ns: u64, confirmed: u64) {
         let Some(session) = self.session.as_mut().filter(|it| !matches!(it.stage, Stage::Closed { .. })) else {
             return;
         };
@@ -310,7 +308,7 @@ impl Relay {
         session.heard_ns = now_ns;
         session.inbox.extend_from_slice(bytes);
         let (mut input, mut freed) = (&session.inbox[..], 0);
-        while let Some(position) = relay::take_number(&mut input) {
+        while let Some(position) = take_number(&mut input) {
             if session.stage == Stage::Connecting {
                 session.stage = Stage::Recording;
             }
