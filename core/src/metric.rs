@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 /// How a metric changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Kind {
+pub enum MetricKind {
     /// It only grows while the process lives.
     Counter,
     /// It goes up and down.
@@ -21,7 +21,7 @@ pub struct Metric {
     /// Its name. It ends in the unit, and in `_total` for a counter.
     pub name: &'static str,
     /// How it changes.
-    pub kind: Kind,
+    pub kind: MetricKind,
     /// What it says, in one sentence.
     pub help: &'static str,
 }

@@ -83,7 +83,7 @@ impl Seed {
     /// A verifier that no password fits: nobody knows a key whose hash is all zeros.
     pub(crate) fn decoy(self, user: &str) -> Verifier {
         let zeros = |bytes| Zeroizing::new(alloc::vec![0; bytes]);
-        let keys = |bytes| Keys { stored: zeros(bytes), server: zeros(bytes) };
+        let keys = |bytes| ScramKeys { stored: zeros(bytes), server: zeros(bytes) };
         let salt = self.derive(b"salt:", user.as_bytes());
         Verifier { iterations: ITERATIONS, salt, seed: self, sha256: keys(32), sha512: keys(64) }
     }
@@ -95,20 +95,20 @@ pub(crate) struct Verifier {
     iterations: NonZeroU32,
     salt: [u8; SALT_BYTES],
     pub(crate) seed: Seed,
-    sha256: Keys,
-    sha512: Keys,
+    sha256: ScramKeys,
+    sha512: ScramKeys,
 }
 
 /// The RFC's StoredKey and ServerKey.
 #[derive(Clone, PartialEq, Eq)]
-struct Keys {
+struct ScramKeys {
     stored: Zeroizing<Vec<u8>>,
     server: Zeroizing<Vec<u8>>,
 }
 
-impl Keys {
-    fn new(algorithm: Algorithm, salted_password: &[u8]) -> Keys {
-        Keys {
+impl ScramKeys {
+    fn new(algorithm: Algorithm, salted_password: &[u8]) -> ScramKeys {
+        ScramKeys {
             stored: algorithm.hash(&algorithm.hmac(salted_password, b"Client Key")),
             server: algorithm.hmac(salted_password, b"Server Key"),
         }
@@ -139,8 +139,8 @@ impl Verifier {
             iterations: ITERATIONS,
             salt,
             seed,
-            sha256: Keys::new(Algorithm::Sha256, sha256),
-            sha512: Keys::new(Algorithm::Sha512, sha512),
+            sha256: ScramKeys::new(Algorithm::Sha256, sha256),
+            sha512: ScramKeys::new(Algorithm::Sha512, sha512),
         }
     }
 
@@ -156,8 +156,8 @@ impl Verifier {
             iterations,
             salt: *next(SALT_BYTES)?.first_chunk()?,
             seed: Seed(*next(size_of::<Seed>())?.first_chunk()?),
-            sha256: Keys { stored: next(32)?, server: next(32)? },
-            sha512: Keys { stored: next(64)?, server: next(64)? },
+            sha256: ScramKeys { stored: next(32)?, server: next(32)? },
+            sha512: ScramKeys { stored: next(64)?, server: next(64)? },
         };
         fields.next().is_none().then_some(verifier)
     }
@@ -195,7 +195,7 @@ pub(crate) struct Credential {
     pub(crate) algorithm: Algorithm,
     pub(crate) iterations: NonZeroU32,
     pub(crate) salt: Vec<u8>,
-    keys: Keys,
+    keys: ScramKeys,
 }
 
 impl Credential {
@@ -214,7 +214,7 @@ impl Credential {
         if salted_password.len() != algorithm.hash(&[]).len() {
             return Err("the salted password must be as long as the mechanism's hash");
         }
-        Ok(Credential { algorithm, iterations, salt: salt.into(), keys: Keys::new(algorithm, salted_password) })
+        Ok(Credential { algorithm, iterations, salt: salt.into(), keys: ScramKeys::new(algorithm, salted_password) })
     }
 
     /// The iterations, and then the salt and the keys in base64, with colons between them.
@@ -228,7 +228,7 @@ impl Credential {
     pub(crate) fn parse(algorithm: Algorithm, text: &str) -> Option<Credential> {
         let [iterations, salt, stored, server] = text.split(':').collect::<Vec<_>>()[..] else { return None };
         let decode = |field| BASE64_STANDARD.decode(field).ok();
-        let keys = Keys { stored: decode(stored)?.into(), server: decode(server)?.into() };
+        let keys = ScramKeys { stored: decode(stored)?.into(), server: decode(server)?.into() };
         Some(Credential { algorithm, iterations: iterations.parse().ok()?, salt: decode(salt)?, keys })
     }
 

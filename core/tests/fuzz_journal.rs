@@ -2,7 +2,7 @@
 //! -p plimsoll-core fuzz_journal` runs the fuzzer.
 
 use crate::seeded;
-use plimsoll_core::format::journal::{JournalState, Operation, PendingMessage};
+use plimsoll_core::format::journal::{JournalOperation, JournalState, PendingMessage};
 
 /// Reads any bytes as operations of a journal. Either they are no operation, or the operation encodes to the same
 /// bytes. A checkpoint of the final state must give the same state again.
@@ -12,7 +12,7 @@ fn fuzz_journal() {
         let mut state = JournalState::default();
         for (kind, rest) in frames {
             let bytes = [&[kind % 7], &rest[..]].concat();
-            let Some(operation) = Operation::parse(&bytes) else {
+            let Some(operation) = JournalOperation::parse(&bytes) else {
                 assert_eq!(state.clone().apply(&bytes, 0), None);
                 continue;
             };
@@ -25,7 +25,7 @@ fn fuzz_journal() {
         }
         let mut again = JournalState::default();
         let pending: Vec<(u64, PendingMessage)> = state.pending.iter().map(|(offset, kept)| (*offset, *kept)).collect();
-        let checkpoint = Operation::Checkpoint { next: state.next, sequence: state.sequence, pending };
+        let checkpoint = JournalOperation::Checkpoint { next: state.next, sequence: state.sequence, pending };
         assert_eq!(again.apply(&checkpoint.encode(), 0), Some(()));
         assert_eq!(again, state);
     });

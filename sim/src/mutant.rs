@@ -12,7 +12,7 @@ use plimsoll_core::config::Config;
 use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, Outcome, ReplyPart};
 use plimsoll_core::format::frame::{self, Decoded, LogId, Salt};
 use plimsoll_core::format::layout;
-use plimsoll_core::format::watermark::{self, Slot};
+use plimsoll_core::format::watermark::{self, WatermarkSlot};
 #[cfg(feature = "planted")]
 use plimsoll_core::planted::Planted;
 use std::collections::{BTreeMap, BTreeSet};
@@ -470,7 +470,8 @@ impl Mutation {
                 Effect::Truncate { file, length: length - 1 }
             }
             (Mutant::ForgetStart, Effect::Write { file, position, bytes }) if paths::of_watermark(path).is_some() => {
-                let slot = watermark::decode(&bytes).map(|slot| watermark::encode(&Slot { start: 0, ..slot }).to_vec());
+                let slot = watermark::decode(&bytes)
+                    .map(|slot| watermark::encode(&WatermarkSlot { start: 0, ..slot }).to_vec());
                 Effect::Write { file, position, bytes: slot.map_or(bytes, Into::into) }
             }
             (Mutant::FlipByte, Effect::Write { file, position, bytes }) if is_segment => {

@@ -9,7 +9,7 @@ use plimsoll_core::event::Event;
 use plimsoll_core::format::frame::Kind;
 use plimsoll_core::format::offset_file::encode_offset;
 use plimsoll_core::format::topic_file::TopicToml;
-use plimsoll_core::format::watermark::{Slot, Watermark};
+use plimsoll_core::format::watermark::{Watermark, WatermarkSlot};
 use plimsoll_core::format::{frame, watermark};
 use plimsoll_core::recovery::Inspector;
 use plimsoll_core::recovery::inspect::{Conclusion, DirectoryInspection, FirstInvalid, conclude};
@@ -168,7 +168,7 @@ fn slots(disk: &NaiveDisk) -> Watermark {
 }
 
 /// Changes both slots.
-fn set_line(disk: &mut NaiveDisk, change: impl Fn(&mut Slot)) {
+fn set_line(disk: &mut NaiveDisk, change: impl Fn(&mut WatermarkSlot)) {
     let mut slot = slots(disk).current().expect("a slot");
     change(&mut slot);
     let file = watermark::new_file(&slot);

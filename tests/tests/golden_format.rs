@@ -2,11 +2,11 @@
 
 use plimsoll_core::format::compression::Decoders;
 use plimsoll_core::format::frame::{Decoded, Kind, LogId, PREFIX_BYTES, Salt};
-use plimsoll_core::format::journal::{JournalState, Operation, PendingMessage};
+use plimsoll_core::format::journal::{JournalOperation, JournalState, PendingMessage};
 use plimsoll_core::format::message::{Batch, Head, Message};
 use plimsoll_core::format::offset_file::{encode_offset, parse_offset};
-use plimsoll_core::format::sidecar::{Entry, Sidecar};
-use plimsoll_core::format::watermark::Slot;
+use plimsoll_core::format::sidecar::{Sidecar, SidecarEntry};
+use plimsoll_core::format::watermark::WatermarkSlot;
 use plimsoll_core::format::{frame, sidecar, watermark};
 use plimsoll_tests::{page, workspace};
 
@@ -100,7 +100,7 @@ fn a_marker() {
 
 #[test]
 fn a_slot_of_the_watermark() {
-    let slot = Slot { log_id: LOG_ID, sequence: 3, start: 0, durable: 2, clean: true };
+    let slot = WatermarkSlot { log_id: LOG_ID, sequence: 3, start: 0, durable: 2, clean: true };
     assert_golden("slot", &watermark::encode(&slot));
     assert_eq!(watermark::decode(&golden("slot")), Some(slot));
     assert_eq!((watermark::RUNNING_POSITION, watermark::ANCHORED_POSITION), (0, 4096));
@@ -109,7 +109,7 @@ fn a_slot_of_the_watermark() {
 /// The two messages above, as a closed segment.
 #[test]
 fn a_sidecar() {
-    let entries = vec![Entry::first(0), Entry { offset: 1, position: 34, time_before_ms: ACCEPTED_MS }];
+    let entries = vec![SidecarEntry::first(0), SidecarEntry { offset: 1, position: 34, time_before_ms: ACCEPTED_MS }];
     let frames = [(0, 0, ACCEPTED_MS), (1, 34, ACCEPTED_MS + 1000)];
     let sidecar = Sidecar { log_id: LOG_ID, base: 0, end: 93, fingerprint: sidecar::fingerprint(frames), entries };
     assert_golden("sidecar", &sidecar::encode(&sidecar));
@@ -131,7 +131,7 @@ fn a_run_of_a_packed_segment() {
 }
 
 /// A frame of a journal whose segment has this base.
-fn operation(base: u64, offset: u64, time_ms: i64, operation: &Operation) -> Vec<u8> {
+fn operation(base: u64, offset: u64, time_ms: i64, operation: &JournalOperation) -> Vec<u8> {
     let mut out = Vec::new();
     let salt = Salt::new(&LOG_ID, base);
     frame::encode(&mut out, salt, offset, offset, Kind::QueueOperation as u8, time_ms, |out| {
@@ -142,18 +142,18 @@ fn operation(base: u64, offset: u64, time_ms: i64, operation: &Operation) -> Vec
 
 #[test]
 fn the_operations_of_a_work_queue() {
-    let reserve = Operation::Reserve(vec![(0, 3)]);
+    let reserve = JournalOperation::Reserve(vec![(0, 3)]);
     assert_golden("reserve", &operation(0, 0, ACCEPTED_MS, &reserve));
     let kept = PendingMessage { deliveries: 1, due_ms: ACCEPTED_MS + 11_000, delay_ms: 0, dying: None };
-    let checkpoint = Operation::Checkpoint { next: 3, sequence: 0, pending: vec![(1, kept)] };
+    let checkpoint = JournalOperation::Checkpoint { next: 3, sequence: 0, pending: vec![(1, kept)] };
     assert_golden("checkpoint", &operation(2, 2, ACCEPTED_MS + 1000, &checkpoint));
     let salt = Salt::new(&LOG_ID, 2).0;
     assert!(text().contains(&format!("the salt `{salt:08x}`")), "{salt:08x}");
 
     // The checkpoint in the page is the result of the operations before it.
     let mut state = JournalState::default();
-    let confirm = Operation::Confirm(vec![(0, 1), (2, 1)]);
-    let abort = Operation::Abort { offset: 1, due_ms: kept.due_ms };
+    let confirm = JournalOperation::Confirm(vec![(0, 1), (2, 1)]);
+    let abort = JournalOperation::Abort { offset: 1, due_ms: kept.due_ms };
     for operation in [reserve, confirm, abort] {
         state.apply(&operation.encode(), ACCEPTED_MS + 1000).expect("an operation");
     }

@@ -20,7 +20,7 @@ pub enum Level {
 
 /// A row of [`LEVELS`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Definition {
+pub struct LevelDefinition {
     /// The level.
     pub level: Level,
     /// The word in requests and replies.
@@ -34,13 +34,19 @@ pub struct Definition {
 }
 
 /// All levels, the least safe first.
-pub static LEVELS: [Definition; ROWS.len()] = ROWS;
+pub static LEVELS: [LevelDefinition; ROWS.len()] = ROWS;
 
-const ROWS: [Definition; 4] = [
-    Definition { level: Level::Accepted, word: "ACCEPTED", mark: "next", needs_force: false, needs_copies: false },
-    Definition { level: Level::Written, word: "WRITTEN", mark: "written", needs_force: false, needs_copies: false },
-    Definition { level: Level::Durable, word: "DURABLE", mark: "durable", needs_force: true, needs_copies: false },
-    Definition {
+const ROWS: [LevelDefinition; 4] = [
+    LevelDefinition { level: Level::Accepted, word: "ACCEPTED", mark: "next", needs_force: false, needs_copies: false },
+    LevelDefinition {
+        level: Level::Written,
+        word: "WRITTEN",
+        mark: "written",
+        needs_force: false,
+        needs_copies: false,
+    },
+    LevelDefinition { level: Level::Durable, word: "DURABLE", mark: "durable", needs_force: true, needs_copies: false },
+    LevelDefinition {
         level: Level::Replicated,
         word: "REPLICATED",
         mark: "replicated",
@@ -67,7 +73,7 @@ impl Level {
     }
 
     /// The row of the level in [`LEVELS`].
-    pub fn definition(self) -> &'static Definition {
+    pub fn definition(self) -> &'static LevelDefinition {
         &LEVELS[self as usize]
     }
 

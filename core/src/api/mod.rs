@@ -28,8 +28,8 @@ pub(crate) use data::jobs::{
     DeadLetterIds, DoneJob, JobFailure, JobInQueue, JobStage, JobState, JobStep, SearchResult,
 };
 pub(crate) use data::kafka_groups::{
-    AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,
-    MemberIdentity, MemberView, SyncResult,
+    AssignedPartitions, Commit, GroupCommits, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,
+    MemberIdentity, MemberView, PartitionProgress, SyncResult,
 };
 pub(crate) use data::kafka_topics::{
     AppendOptions, AppendResult, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, Node, OffsetQuery,

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::effect::ConnectionId;
 use crate::error::KafkaError;
 use crate::maintenance::replication::Replication;
-use crate::operation::{BlockReason, HandlerResult, Operation, Outcome, Wait, WakeCondition};
+use crate::operation::{BlockReason, HandlerOutcome, HandlerResult, Operation, Wait, WakeCondition};
 use crate::ordered::OrderedMap;
 use crate::partition::Partitions;
 use crate::session::Sessions;
@@ -81,7 +81,7 @@ impl Backpressure<'_> {
             return Some(Err(KafkaError::TooFewCopies.into()));
         }
         let deadline = Some(self.cx.now().after_ms(wait_ms));
-        Some(Ok(Outcome::Wait(Wait { causes: [WakeCondition::Copies].into(), deadline, request: None })))
+        Some(Ok(HandlerOutcome::Wait(Wait { causes: [WakeCondition::Copies].into(), deadline, request: None })))
     }
 
     /// Call this when such a batch is stored. Without an id it waits for the store for as long as its producer allows.

@@ -14,7 +14,7 @@ use crate::error::RequestError;
 use crate::log::LogHandle;
 use crate::log::admit::Admission;
 use crate::log::capacity::{self, OverTotal};
-use crate::operation::{HandlerResult, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, WakeCondition};
 use crate::ordered::OrderedMap;
 use crate::partition::Partitions;
 use alloc::vec::Vec;
@@ -31,7 +31,7 @@ pub(super) fn make_room_for_publish(
     if let Admission::Refused(error) = log.wait_or_refuse() {
         return Err(error);
     }
-    Ok(Outcome::wait([WakeCondition::Room(log.key()), WakeCondition::Capacity]))
+    Ok(HandlerOutcome::wait([WakeCondition::Room(log.key()), WakeCondition::Capacity]))
 }
 
 /// Whether there may be another topic, beside those that are being created. `false`: only when the oldest messages are

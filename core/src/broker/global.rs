@@ -10,7 +10,7 @@ use crate::error::{Code, RequestError};
 use crate::format::{layout, names};
 use crate::log::create::new_log_id;
 use crate::log::defaults;
-use crate::operation::{HandlerResult, Operation, Outcome, ReplyAt, Wait, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, ReplyAt, Wait, WakeCondition};
 use crate::partition::{ReadSource, ReadyRead};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -23,7 +23,7 @@ impl Broker {
         }
         let Broker { cx, partitions, catalogue, coordinator, maintenance, .. } = self;
         match command {
-            BrokerCommand::Hello => Ok(Outcome::Done(self.hello())),
+            BrokerCommand::Hello => Ok(HandlerOutcome::Done(self.hello())),
             BrokerCommand::Topics => Ok(self.list(Listing::new(op, ListingContent::Topics(0)))),
             BrokerCommand::Metrics => Ok(self.list(Listing::new(op, self.metrics()))),
             BrokerCommand::Scrub { now } => {
@@ -35,7 +35,7 @@ impl Broker {
             }
             BrokerCommand::Snapshot { end } => maintenance.snapshot(cx, partitions, op, *end),
             BrokerCommand::Force { level } => Ok(self.force(op, *level)),
-            BrokerCommand::ForceOwnDisk => Ok(self.await_unforced(op).unwrap_or(Outcome::Done(Reply::Done))),
+            BrokerCommand::ForceOwnDisk => Ok(self.await_unforced(op).unwrap_or(HandlerOutcome::Done(Reply::Done))),
             BrokerCommand::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
             BrokerCommand::Await { awaited, wait_ms, is_poll } => self.await_any(op, awaited, *wait_ms, *is_poll),
             BrokerCommand::AwaitChange { watcher, wait_ms } => {
@@ -44,9 +44,14 @@ impl Broker {
                     watcher.wake_at_next_change(op.id.connection);
                 }
                 if has_changed || *wait_ms == 0 {
-                    return Ok(Outcome::Done(Reply::Watched { has_changed }));
+                    return Ok(HandlerOutcome::Done(Reply::Watched { has_changed }));
                 }
-                Ok(Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Watched(op.id.connection)], *wait_ms))
+                Ok(HandlerOutcome::no_messages(
+                    &cx.config,
+                    cx.now(),
+                    [WakeCondition::Watched(op.id.connection)],
+                    *wait_ms,
+                ))
             }
             BrokerCommand::DescribeCluster { topics } => {
                 if let Some(result) = paired::leave_to_former_partner(cx, op) {
@@ -56,24 +61,24 @@ impl Broker {
                 if let Some(primary) = paired::primary(&mut self.pair) {
                     primary.describe(cx, op, &mut cluster);
                 }
-                Ok(Outcome::Done(Reply::Cluster(Box::new(cluster))))
+                Ok(HandlerOutcome::Done(Reply::Cluster(Box::new(cluster))))
             }
-            BrokerCommand::DescribeBroker => Ok(Outcome::Done(Reply::BrokerConfigs(broker_configs(&cx.config)))),
+            BrokerCommand::DescribeBroker => Ok(HandlerOutcome::Done(Reply::BrokerConfigs(broker_configs(&cx.config)))),
             BrokerCommand::EnsureCommits if partitions.named(layout::KAFKA_COMMITS).is_some() => {
-                Ok(Outcome::Done(Reply::Done))
+                Ok(HandlerOutcome::Done(Reply::Done))
             }
             BrokerCommand::EnsureCommits => {
                 catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }
-            BrokerCommand::CheckAcl { .. } => Ok(Outcome::Done(Reply::Done)),
-            BrokerCommand::ListOperations { resource, name } => {
-                Ok(Outcome::Done(Reply::Operations(provisioning::authorized_operations(cx, op, *resource, name))))
-            }
+            BrokerCommand::CheckAcl { .. } => Ok(HandlerOutcome::Done(Reply::Done)),
+            BrokerCommand::ListOperations { resource, name } => Ok(HandlerOutcome::Done(Reply::Operations(
+                provisioning::authorized_operations(cx, op, *resource, name),
+            ))),
             BrokerCommand::ListProvisioned { is_durable } => self.provisioning().list(*is_durable),
             BrokerCommand::CheckProvision { user } => {
                 provisioning::check_usable(cx)?;
                 user.iter().try_for_each(|user| provisioning::check_user(cx, user))?;
-                Ok(Outcome::Done(Reply::Done))
+                Ok(HandlerOutcome::Done(Reply::Done))
             }
             BrokerCommand::Provision { changes } => self.provisioning().provision(op, changes),
             BrokerCommand::SwitchOver => self.paired().switch_over(),
@@ -86,7 +91,7 @@ impl Broker {
             }
             BrokerCommand::NewProducerId => {
                 let random = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a producer"));
-                Ok(Outcome::Done(Reply::ProducerId(random as u64)))
+                Ok(HandlerOutcome::Done(Reply::ProducerId(random as u64)))
             }
             BrokerCommand::EnableFeatures { features } => maintenance.enable_features(cx, *features),
             BrokerCommand::ListSchedules { filter } => self.scheduling().list(op, filter),
@@ -99,26 +104,26 @@ impl Broker {
 
     /// FORCE: answers when everything that the connection has published has reached a level. So a client can publish
     /// quickly at a lower level, and wait once.
-    fn force(&mut self, op: &Operation, level: Level) -> Outcome {
+    fn force(&mut self, op: &Operation, level: Level) -> HandlerOutcome {
         if let Some(wait) = self.await_unforced(op) {
             return wait;
         }
         self.cx.answer_at(Some(level), ReplyAt::forced(op.id));
-        Outcome::Pending
+        HandlerOutcome::Pending
     }
 
     /// `None`: everything that the connection has published is durable.
-    fn await_unforced(&mut self, op: &Operation) -> Option<Outcome> {
+    fn await_unforced(&mut self, op: &Operation) -> Option<HandlerOutcome> {
         let unforced = &mut op.caller.usage().unforced;
         unforced.retain(|id, end| {
             let log = self.partitions.get(*id).map(|partition| partition.log()).filter(|log| log.durable() < *end);
             log.inspect(|log| log.want_durable(&mut self.cx, *end - 1)).is_some()
         });
-        unforced.keys().next().map(|id| Outcome::wait([WakeCondition::Durable(*id)]))
+        unforced.keys().next().map(|id| HandlerOutcome::wait([WakeCondition::Durable(*id)]))
     }
 
     /// Goes on with a list. If its turn ends, a task brings it back after the others have had theirs.
-    pub(super) fn list(&mut self, listing: Listing) -> Outcome {
+    pub(super) fn list(&mut self, listing: Listing) -> HandlerOutcome {
         if let Some(mut listing) = listing.advance(&mut self.cx, &self.partitions) {
             let memory = self.cx.memory.clone();
             self.tasks.spawn(&mut self.cx, None, |io| async move {
@@ -126,7 +131,7 @@ impl Broker {
                 BrokerTaskResult::Pause(Box::new(listing))
             });
         }
-        Outcome::BLOCKING
+        HandlerOutcome::BLOCKING
     }
 
     fn metrics(&self) -> ListingContent {
@@ -210,8 +215,8 @@ impl Broker {
                 return result;
             }
         }
-        let mut outcome = Outcome::no_messages(&self.cx.config, self.cx.now(), causes, wait_ms);
-        if let Outcome::Wait(wait) = &mut outcome {
+        let mut outcome = HandlerOutcome::no_messages(&self.cx.config, self.cx.now(), causes, wait_ms);
+        if let HandlerOutcome::Wait(wait) = &mut outcome {
             // After the wait the request reads from the same offsets. The end will be another one then.
             wait.request = Some(Box::new(command::Read { from: resolved, max, wait_ms, meta }.into()));
         }
@@ -256,13 +261,13 @@ impl Broker {
         }
         // Without a limit of time, the connection of a client that was killed would stay for ever.
         if !ready.is_empty() || wait_ms == 0 || op.caller.has_ended() {
-            return Ok(Outcome::Done(Reply::Ready(ready)));
+            return Ok(HandlerOutcome::Done(Reply::Ready(ready)));
         }
         // Otherwise one message would run it again for each time that its topic is named (P13).
         causes.sort_unstable();
         causes.dedup();
         let deadline = (wait_ms < u64::MAX).then(|| self.cx.now().after_ms(wait_ms));
-        Ok(Outcome::Wait(Wait {
+        Ok(HandlerOutcome::Wait(Wait {
             causes,
             deadline,
             request: Some(Box::new(command::Await { awaited, wait_ms, is_poll }.into())),

@@ -16,7 +16,7 @@ use crate::format::layout;
 use crate::io::PartitionId;
 use crate::log::admit::only_for_commits;
 use crate::log::defaults;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation};
 use crate::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::session::{audit_kafka_group, audit_request, audit_transaction_abort};
 use crate::units::Offset;
@@ -38,7 +38,7 @@ pub(super) struct KafkaCommands<'a> {
 impl KafkaCommands<'_> {
     pub(super) fn run_for_topic(self, topic: &str, command: &KafkaTopicCommand) -> HandlerResult {
         let KafkaCommands { cx, partitions, .. } = self;
-        Ok(Outcome::Done(match command {
+        Ok(HandlerOutcome::Done(match command {
             KafkaTopicCommand::Authorize { .. } => Reply::Done,
             KafkaTopicCommand::EnsureTopic => partitions.topic(topic).map(|_| Reply::Done)?,
             KafkaTopicCommand::GetProduceRules if partitions.is_offsets_alias(topic) => {
@@ -90,7 +90,9 @@ impl KafkaCommands<'_> {
                 audit_request(cx, &op.caller, &purge.into());
                 Ok(outcome)
             }
-            PartitionCommand::ListProducers => Ok(Outcome::Done(Reply::Producers(partitions.at(place)?.producers(cx)))),
+            PartitionCommand::ListProducers => {
+                Ok(HandlerOutcome::Done(Reply::Producers(partitions.at(place)?.producers(cx))))
+            }
             PartitionCommand::FindTransaction { producer } => {
                 coordinator.transaction_in(cx, partitions, op, place, *producer).or_else(NotDone::into_result)
             }
@@ -125,7 +127,9 @@ impl KafkaCommands<'_> {
         if stores && partitions.named(layout::KAFKA_COMMITS).is_none() {
             let mut outcome =
                 catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")?;
-            if let (Outcome::Wait(wait), KafkaGroupCommand::AwaitStored { wait: stored }) = (&mut outcome, command) {
+            if let (HandlerOutcome::Wait(wait), KafkaGroupCommand::AwaitStored { wait: stored }) =
+                (&mut outcome, command)
+            {
                 wait.deadline = Some(coordinator.store_deadline(cx, partitions, op, name, stored));
             }
             return Ok(outcome);
@@ -138,7 +142,7 @@ impl KafkaCommands<'_> {
             not_published(cx, partitions, id, why)
         })?;
         // With any other outcome nothing was stored.
-        if matches!(outcome, Outcome::Pending) {
+        if matches!(outcome, HandlerOutcome::Pending) {
             audit_kafka_group(cx, &op.caller, name, command);
         }
         Ok(outcome)

@@ -13,8 +13,8 @@ use crate::copies::{CopyStatus, PairPromise};
 use crate::error::Code;
 use crate::format::names::unescape;
 use crate::log::storage::DiskState;
-use crate::metric::Kind::{Counter, Gauge, Histogram as Buckets};
-use crate::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
+use crate::metric::MetricKind::{Counter, Gauge, Histogram as Buckets};
+use crate::metric::{Decimal, Histogram, Measured, Metric, MetricKind, Value};
 use crate::pair::{Difference, PairStatus};
 use crate::partition::Partition;
 use crate::units::Offset;
@@ -121,7 +121,7 @@ const SETUP_SCOPE: Scope = Scope { name: "setup", labels: &[], metrics: || metri
 /// A metric, and how its value is found.
 type MetricRow<T> = (Metric, fn(&T) -> Value);
 
-const fn row<T>(name: &'static str, kind: Kind, help: &'static str, value: fn(&T) -> Value) -> MetricRow<T> {
+const fn row<T>(name: &'static str, kind: MetricKind, help: &'static str, value: fn(&T) -> Value) -> MetricRow<T> {
     (Metric { name, kind, help }, value)
 }
 

@@ -38,7 +38,7 @@ use crate::context::Context;
 use crate::context::tasks::Tasks;
 use crate::coordinator::Coordinator;
 use crate::copies::handover::Handover;
-use crate::copies::{Choice, Given, Location, RelayChannel, Succession};
+use crate::copies::{Choice, ConfiguredPlaces, Location, RelayChannel, Succession};
 use crate::effect::{ConnectionId, CopyId, Effect, Effects, FieldValue, IoError, Outcome};
 use crate::event::{Event, Now};
 use crate::format::compression::Decoders;
@@ -191,7 +191,13 @@ impl Broker {
 
     /// Makes this the broker with which a process of a pair begins. All its effects are on copies. It stops by itself
     /// when it has a [`Broker::decision`]. Call this before the first event.
-    pub fn stand_by(&mut self, given: Given, succession: Succession, takeover_after_ms: u64, requires_data: bool) {
+    pub fn stand_by(
+        &mut self,
+        given: ConfiguredPlaces,
+        succession: Succession,
+        takeover_after_ms: u64,
+        requires_data: bool,
+    ) {
         let settings = StandbySettings { given, takeover_after_ms, requires_data };
         self.pair = Some(Pair::Standby(Box::new(Standby::new(settings, succession))));
     }

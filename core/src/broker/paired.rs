@@ -10,7 +10,7 @@ use crate::effect::FieldValue;
 use crate::error::{Code, ErrorKind, RequestError};
 use crate::event::{LinkEvent, RelayEvent};
 use crate::maintenance::replication::Replication;
-use crate::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Wait, WakeCondition};
 use crate::pair::{Pair, Primary, TopicList};
 use crate::partition::Partitions;
 use crate::session::Sessions;
@@ -101,7 +101,7 @@ impl PairOwners<'_> {
         };
         let address = primary.switch_over(self.cx, replication.health(self.cx)).map_err(|reason| refusal(&reason))?;
         self.cx.notify(Notice::Stop);
-        Ok(Outcome::Done(Reply::Switching { address }))
+        Ok(HandlerOutcome::Done(Reply::Switching { address }))
     }
 
     pub(super) fn accept_settings(self, op: &Operation) -> HandlerResult {
@@ -112,7 +112,7 @@ impl PairOwners<'_> {
             ));
         };
         primary.accept(self.cx, op);
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     pub(super) fn serve_alone(self, op: &Operation) -> HandlerResult {
@@ -121,7 +121,7 @@ impl PairOwners<'_> {
             return Err(refusal("this broker has no copies, so it serves alone anyway"));
         };
         if self.cx.is_alone {
-            return Ok(Outcome::Done(Reply::Forced { level: Level::Durable }));
+            return Ok(HandlerOutcome::Done(Reply::Forced { level: Level::Durable }));
         }
         if replication.has_enough_copies() {
             return Err(refusal("the broker can replicate, so it need not serve alone"));
@@ -132,7 +132,7 @@ impl PairOwners<'_> {
             self.cx.report("AUDIT", fields.map(|(name, text)| (name, FieldValue::Text(text.into()))));
             self.cx.timers.set(self.cx.now(), Timer::Changes);
         }
-        Ok(Outcome::wait([WakeCondition::Copies]))
+        Ok(HandlerOutcome::wait([WakeCondition::Copies]))
     }
 
     /// What a standby answers in place of a broker that serves. `None`: the usual handler is right.
@@ -141,7 +141,7 @@ impl PairOwners<'_> {
             return None;
         };
         // Admin clients ask every broker for its groups, transactions and logs, and join the lists.
-        Some(Ok(Outcome::Done(match command {
+        Some(Ok(HandlerOutcome::Done(match command {
             BrokerCommand::DescribeCluster { topics } => {
                 return Some(standby.describe_cluster(self.cx, op, topics.as_deref()));
             }
@@ -175,7 +175,7 @@ pub(super) fn leave_to_former_partner(cx: &Context, op: &Operation) -> Option<Ha
     let deadline = op.deadline.unwrap_or(cx.now().after_ms(FIRST_PROBE_MS));
     match cx.former_partner.is_running {
         Some(true) => Some(Err(RequestError::new(ErrorKind::AskPartner, FORMER_PARTNER_RUNS))),
-        None if cx.former_partner.exists() && cx.now() < deadline => Some(Ok(Outcome::Wait(Wait {
+        None if cx.former_partner.exists() && cx.now() < deadline => Some(Ok(HandlerOutcome::Wait(Wait {
             causes: [WakeCondition::Topics].into(),
             deadline: Some(deadline),
             request: None,

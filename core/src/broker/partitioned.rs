@@ -8,7 +8,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::format::names;
-use crate::operation::{Consumer, HandlerResult, Operation, Outcome, Output, Wait};
+use crate::operation::{Consumer, HandlerOutcome, HandlerResult, Operation, Output, Wait};
 use crate::partition::{LogSet, Partitions};
 use crate::session::audit_request;
 use alloc::boxed::Box;
@@ -67,7 +67,7 @@ pub(super) fn run_in_all(
     let logs = set.names(partitions);
     cx.io.spend(logs.len() as u64 * meter::TOPIC);
     cx.outbox.push(op.id, Output::FanOut(Box::new(FanOut { request: request.clone(), logs })));
-    Some(Ok(Outcome::Pending))
+    Some(Ok(HandlerOutcome::Pending))
 }
 
 pub(super) fn delete_queue(
@@ -87,13 +87,13 @@ pub(super) fn delete_queue(
     Ok(await_deletion(cx, partitions, name_of(topic), group))
 }
 
-pub(super) fn await_deletion(cx: &Context, partitions: &Partitions, topic: &str, group: &str) -> Outcome {
+pub(super) fn await_deletion(cx: &Context, partitions: &Partitions, topic: &str, group: &str) -> HandlerOutcome {
     cx.io.spend(u64::from(partitions.count_if_several(topic).unwrap_or(1)) * meter::TOPIC);
     let Some(cause) = partitions.log_set(topic).and_then(|set| set.deletion_of(partitions, group)) else {
-        return Outcome::Done(Reply::Deleted { topic: topic.into(), group: Some(group.into()) });
+        return HandlerOutcome::Done(Reply::Deleted { topic: topic.into(), group: Some(group.into()) });
     };
     let request = command::AwaitDeletion { topic: Some(topic.into()), group: group.into() };
-    Outcome::Wait(Wait { causes: [cause].into(), deadline: None, request: Some(Box::new(request.into())) })
+    HandlerOutcome::Wait(Wait { causes: [cause].into(), deadline: None, request: Some(Box::new(request.into())) })
 }
 
 /// Whether a request means the same in each partition.

@@ -34,7 +34,7 @@ use crate::format::{group_commit, names};
 use crate::io::Io;
 use crate::log::{LogHandle, defaults};
 use crate::maintenance::Maintenance;
-use crate::operation::{HandlerResult, Operation, Outcome, Principal, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Principal, WakeCondition};
 use crate::pair::Pair;
 use crate::partition::{Partitions, Publisher};
 use crate::recovery::start::RecoveredDirectory;
@@ -126,11 +126,11 @@ impl Provisioning<'_> {
             && let Some(partition) = self.partitions.named(KAFKA_ACCESS)
             && partition.log().durable() < partition.log().next()
         {
-            return Ok(Outcome::wait([WakeCondition::Durable(partition.id())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Durable(partition.id())]));
         }
         let registry = self.cx.provisioned.registry();
         self.cx.io.spend(registry.entries() as u64 * meter::ENTRY);
-        Ok(Outcome::Done(Reply::Provisioned(Box::new(registry.clone()))))
+        Ok(HandlerOutcome::Done(Reply::Provisioned(Box::new(registry.clone()))))
     }
 
     pub(super) fn provision(&mut self, op: &Operation, changes: &[AccessChange]) -> HandlerResult {
@@ -144,9 +144,9 @@ impl Provisioning<'_> {
             return Err(RequestError::new(Code::DiskFull, "the disk is full, so rights can only be taken away now"));
         }
         if changes.is_empty() && partitions.named(KAFKA_ACCESS).is_none() {
-            return Ok(Outcome::Done(Reply::Done));
+            return Ok(HandlerOutcome::Done(Reply::Done));
         }
-        if let wait @ Outcome::Wait(_) = maintenance.enable_features(cx, FrameFeatures::KAFKA_ACCESS)? {
+        if let wait @ HandlerOutcome::Wait(_) = maintenance.enable_features(cx, FrameFeatures::KAFKA_ACCESS)? {
             return Ok(wait);
         }
         let Some(partition) = partitions.named(KAFKA_ACCESS) else {
@@ -172,7 +172,7 @@ impl Provisioning<'_> {
         let publish = Publish { topic: None, level, id: None, priority: 0, content: Content::Batch(batch) };
         let (id, appended) = (partition.id(), partition.append(cx, op, &publish, Publisher::Broker));
         let outcome = appended.or_else(|why| not_published(cx, partitions, id, why))?;
-        if matches!(outcome, Outcome::Pending) {
+        if matches!(outcome, HandlerOutcome::Pending) {
             for change in effective {
                 audit_provisioning(cx, &op.caller, change);
             }

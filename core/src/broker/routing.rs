@@ -10,7 +10,7 @@ use crate::api::{
     Publish, QueueCommand, Reply, Request, ScheduleCommand, ShareCommand, TopicCommand, TopicPartition, TopicRef,
     Transaction, command, name_of,
 };
-use crate::commit_log::NotBegun;
+use crate::commit_log::TransactionNotBegun;
 use crate::context::Context;
 use crate::context::limits::Limit;
 use crate::effect::{ConnectionId, FieldValue};
@@ -19,7 +19,9 @@ use crate::format::producers::is_of_text;
 use crate::format::schedule::ScheduleKey;
 use crate::format::{layout, names};
 use crate::log::admit::{frame_bytes, only_for_commits};
-use crate::operation::{BlockReason, Caller, Consumer, HandlerResult, Operation, Outcome, Output, Wait, WakeCondition};
+use crate::operation::{
+    BlockReason, Caller, Consumer, HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition,
+};
 use crate::partition::{Publisher, no_topic, several};
 use crate::session::audit_request;
 use crate::settings::{Change, Setting, Settings};
@@ -58,10 +60,12 @@ impl Broker {
             (Ok(()), _) => self.route_and_audit(op, request),
         };
         match outcome {
-            Ok(Outcome::Done(reply)) => self.cx.outbox.answer(op.id, reply),
-            Ok(Outcome::Pending) => {}
-            Ok(Outcome::Blocking { reply_bytes }) => self.sessions.block(op.id, BlockReason::Running, reply_bytes),
-            Ok(Outcome::Wait(mut wait)) => {
+            Ok(HandlerOutcome::Done(reply)) => self.cx.outbox.answer(op.id, reply),
+            Ok(HandlerOutcome::Pending) => {}
+            Ok(HandlerOutcome::Blocking { reply_bytes }) => {
+                self.sessions.block(op.id, BlockReason::Running, reply_bytes)
+            }
+            Ok(HandlerOutcome::Wait(mut wait)) => {
                 wait.request.get_or_insert_with(|| Box::new(request.clone()));
                 self.park(op.clone(), wait);
             }
@@ -77,13 +81,13 @@ impl Broker {
         }
         let mut outcome = self.route_and_audit(op, request)?;
         // If a plain topic grows, its next dead letters go to other logs.
-        if let Outcome::Wait(wait) = &mut outcome
+        if let HandlerOutcome::Wait(wait) = &mut outcome
             && request.delivery_wait_ms().is_some()
             && wait.deadline.is_some()
             && request.topic().is_some_and(layout::is_of_dead_letters)
         {
             if op.deadline.is_some_and(|deadline| deadline <= self.cx.now()) {
-                return Ok(Outcome::Done(Reply::no_messages()));
+                return Ok(HandlerOutcome::Done(Reply::no_messages()));
             }
             wait.causes.push(WakeCondition::Topics);
         }
@@ -93,7 +97,7 @@ impl Broker {
     #[inline]
     fn route_and_audit(&mut self, op: &Operation, request: &Request) -> HandlerResult {
         self.route(op, request).inspect(|outcome| {
-            if !matches!(outcome, Outcome::Wait(_)) {
+            if !matches!(outcome, HandlerOutcome::Wait(_)) {
                 audit_request(&self.cx, &op.caller, request);
             }
         })
@@ -222,7 +226,7 @@ impl Broker {
         }
         partitions.check_first_use(cx, op, name, request)?;
         match partitions.find(name)?.execute(cx, op, request, reserved) {
-            Ok(Outcome::Done(Reply::NeedsFeatures(features))) => self.maintenance.enable_features(cx, features),
+            Ok(HandlerOutcome::Done(Reply::NeedsFeatures(features))) => self.maintenance.enable_features(cx, features),
             result => result,
         }
     }
@@ -258,9 +262,11 @@ impl Broker {
                     Some(id) => partitions.get_mut(id).expect("just found"),
                     None => partitions.find(name)?,
                 };
-                Ok(Outcome::Done(partition.list_settings(cx)))
+                Ok(HandlerOutcome::Done(partition.list_settings(cx)))
             }
-            TopicCommand::Partitions => Ok(Outcome::Done(Reply::Partitions(partitioned::list(cx, partitions, name)?))),
+            TopicCommand::Partitions => {
+                Ok(HandlerOutcome::Done(Reply::Partitions(partitioned::list(cx, partitions, name)?)))
+            }
             TopicCommand::PurgeAll => {
                 let before = partitions.find(name)?.log().durable().0;
                 self.route_and_audit(op, &command::Purge { topic: topic.clone(), before }.into())
@@ -289,7 +295,7 @@ impl Broker {
     #[inline]
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
         if publish.content.has_id_text()
-            && let wait @ Outcome::Wait(_) =
+            && let wait @ HandlerOutcome::Wait(_) =
                 self.maintenance.enable_features(&mut self.cx, publish.content.id_features())?
         {
             return Ok(wait);
@@ -323,7 +329,7 @@ impl Broker {
             Some(id) if is_of_text(id) => {
                 let target = partition.id();
                 if let Some(cause) = partitions.check_text_id(cx, target, id, publish)? {
-                    return Ok(Outcome::wait([cause]));
+                    return Ok(HandlerOutcome::wait([cause]));
                 }
                 partitions.get_mut(target).expect("it was just found")
             }
@@ -350,14 +356,14 @@ impl Broker {
     /// fail, and each repetition would store it once more. All such requests share one deadline, or a pipeline would
     /// wait once for each.
     #[inline(never)]
-    fn admit_replicated(&mut self, op: &Operation, level: Level) -> Result<Option<Outcome>, RequestError> {
+    fn admit_replicated(&mut self, op: &Operation, level: Level) -> Result<Option<HandlerOutcome>, RequestError> {
         let Broker { cx, replication, .. } = self;
         cx.can_reach(level)?;
         let since = replication.as_ref().and_then(|replication| replication.lacks_copies_since(cx));
         let Some(since) = since else { return Ok(None) };
         let deadline = since.after_ms(cx.config.replicated_wait_ms);
         if cx.now() < deadline && !op.caller.has_ended() {
-            return Ok(Some(Outcome::Wait(Wait {
+            return Ok(Some(HandlerOutcome::Wait(Wait {
                 causes: [WakeCondition::Copies].into(),
                 deadline: Some(deadline),
                 request: None,
@@ -380,7 +386,7 @@ impl Broker {
             return Err(KafkaError::TooFewCopies.into());
         }
         let deadline = Some(self.cx.now().after_ms(wait_ms));
-        Ok(Outcome::Wait(Wait { causes: [WakeCondition::Copies].into(), deadline, request: None }))
+        Ok(HandlerOutcome::Wait(Wait { causes: [WakeCondition::Copies].into(), deadline, request: None }))
     }
 
     /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so
@@ -427,7 +433,9 @@ impl Broker {
 
     fn transact(&mut self, op: &Operation, transaction: &Transaction) -> HandlerResult {
         for Publish { content, .. } in transaction.publishes().filter(|publish| publish.content.has_id_text()) {
-            if let wait @ Outcome::Wait(_) = self.maintenance.enable_features(&mut self.cx, content.id_features())? {
+            if let wait @ HandlerOutcome::Wait(_) =
+                self.maintenance.enable_features(&mut self.cx, content.id_features())?
+            {
                 return Ok(wait);
             }
         }
@@ -450,9 +458,9 @@ impl Broker {
         let resolved = partitioned::resolve_parts(cx, partitions, op, transaction)?;
         let transaction = resolved.as_ref().unwrap_or(transaction);
         commit_log.transact(cx, partitions, op, transaction).or_else(|not_begun| match not_begun {
-            NotBegun::Refused(error) => Err(error),
-            NotBegun::Wait(cause) => Ok(Outcome::wait([cause])),
-            NotBegun::OverTotal(log, over) => capacity::make_room_for_publish(cx, partitions, &log, &over),
+            TransactionNotBegun::Refused(error) => Err(error),
+            TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
+            TransactionNotBegun::OverTotal(log, over) => capacity::make_room_for_publish(cx, partitions, &log, &over),
         })
     }
 

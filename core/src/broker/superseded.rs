@@ -7,7 +7,7 @@ use crate::api::{BrokerCommand, LogCommand, PartitionCommand, QueueCommand, Requ
 use crate::context::limits::Limit;
 use crate::context::{Context, leader_lease};
 use crate::error::{Code, KafkaError, RequestError};
-use crate::operation::{HandlerResult, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, WakeCondition};
 
 const WITHOUT_PAIR: &str = "this directory belongs to a pair, whose other machine may serve, so nothing is stored or \
                             delivered; restart the broker with --pair, or give up the store with plimsoll copy forget";
@@ -22,7 +22,7 @@ pub(super) fn refuse(cx: &Context, request: &Request) -> Option<HandlerResult> {
         Request::At { request, .. } => refuse(cx, request),
         // A share consumer is told no error, and would ask again at once.
         Request::Share { command, .. } if let ShareCommand::Acquire { limits, .. } = &**command => {
-            Some(Ok(Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Copies], limits.wait_ms)))
+            Some(Ok(HandlerOutcome::no_messages(&cx.config, cx.now(), [WakeCondition::Copies], limits.wait_ms)))
         }
         // In a pair, replication fences everything else.
         _ if !cx.former_partner.exists() => delivers(request).then(|| Err(leader_lease::may_be_superseded())),

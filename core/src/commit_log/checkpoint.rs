@@ -39,7 +39,7 @@ pub(super) struct Checkpoints {
     appended: u64,
     durable: u64,
     freed: u64,
-    running: Option<Checkpoint>,
+    running: Option<CommitLogCheckpoint>,
     /// When the next one begins at the latest.
     timer: Option<Instant>,
     /// The last one has found the disk full. The next one waits for the timer.
@@ -50,7 +50,7 @@ pub(super) struct Checkpoints {
     count: u64,
 }
 
-struct Checkpoint {
+struct CommitLogCheckpoint {
     /// It frees the records below this offset, and this is [`Checkpoints::freed`] then.
     end: Offset,
     bytes: u64,
@@ -146,7 +146,8 @@ impl Checkpoints {
         let (end, bytes, carried) = (log.durable(), self.durable, (0, Offset(0)));
         log.storage().sharing.begin_checkpoint();
         self.has_failed = false;
-        self.running = Some(Checkpoint { end, bytes, waiting, running: Vec::new(), carried, is_freeing: false });
+        self.running =
+            Some(CommitLogCheckpoint { end, bytes, waiting, running: Vec::new(), carried, is_freeing: false });
     }
 
     fn go_on(&mut self, cx: &mut Context, partitions: &mut Partitions, log: &LogHandle) {
@@ -187,7 +188,7 @@ impl Checkpoints {
     }
 }
 
-impl Checkpoint {
+impl CommitLogCheckpoint {
     /// Step 1. Returns whether it is done.
     fn run_jobs(&mut self, cx: &mut Context, partitions: &mut Partitions, at_once: usize) -> bool {
         let before = self.running.len();

@@ -45,7 +45,7 @@ use checkpoint::Checkpoints;
 use core::mem;
 use create::CommitLogCreation;
 pub(crate) use markers::{NoRecord, TransactionOutcome};
-pub(crate) use transaction::NotBegun;
+pub(crate) use transaction::TransactionNotBegun;
 
 /// A round takes no further log when it has this many bytes.
 const ROUND_BYTES_MAX: u64 = 1 << 20;

@@ -2,7 +2,7 @@
 //! takeover leaves one without the other (P27). The steps are those of `transaction.rs`.
 
 use super::transaction::carried_bytes;
-use super::{CommitLog, NotBegun, PendingRecord, make_room};
+use super::{CommitLog, PendingRecord, TransactionNotBegun, make_room};
 use crate::api::Publish;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
@@ -20,19 +20,19 @@ impl CommitLog {
         partitions: &Partitions,
         (topic, job): (&LogHandle, &Publish),
         (schedules, note): (&LogHandle, &Publish),
-    ) -> Result<(), NotBegun> {
+    ) -> Result<(), TransactionNotBegun> {
         if partitions.storage().disk.is_full() {
-            return Err(NotBegun::Refused(RequestError::new(Code::DiskFull, "the disk is full; make room")));
+            return Err(TransactionNotBegun::Refused(RequestError::new(Code::DiskFull, "the disk is full; make room")));
         }
-        topic.check_publish(job).map_err(NotBegun::Refused)?;
+        topic.check_publish(job).map_err(TransactionNotBegun::Refused)?;
         self.prepare(cx);
         let Some(own) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
-            return Err(NotBegun::Wait(WakeCondition::CommitLog));
+            return Err(TransactionNotBegun::Wait(WakeCondition::CommitLog));
         };
         let (job_bytes, note_bytes) = (frame_bytes(job), frame_bytes(note));
         check_room(cx, topic, topic.make_room_for_run(job_bytes))?;
         if let Some(over) = topic.over_total_by(topic.growth(job_bytes)) {
-            return Err(NotBegun::OverTotal(topic.clone(), over));
+            return Err(TransactionNotBegun::OverTotal(topic.clone(), over));
         }
         check_room(cx, schedules, schedules.make_room_for_run(note_bytes))?;
         let before_job = carried_bytes(cx, topic, 0);
@@ -49,11 +49,11 @@ impl CommitLog {
     }
 }
 
-fn check_room(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -> Result<(), NotBegun> {
+fn check_room(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -> Result<(), TransactionNotBegun> {
     cx.pump_soon(log.key());
     match admission {
         None => Ok(()),
-        Some(Admission::Refused(error)) => Err(NotBegun::Refused(error)),
-        Some(_) => Err(NotBegun::Wait(WakeCondition::Room(log.key()))),
+        Some(Admission::Refused(error)) => Err(TransactionNotBegun::Refused(error)),
+        Some(_) => Err(TransactionNotBegun::Wait(WakeCondition::Room(log.key()))),
     }
 }

@@ -18,7 +18,7 @@ use crate::log::LogHandle;
 use crate::log::admit::{Admission, frame_bytes};
 use crate::log::capacity::OverTotal;
 use crate::log::storage::Ack;
-use crate::operation::{Consumer, Operation, Outcome, ReplyAt, WakeCondition};
+use crate::operation::{Consumer, HandlerOutcome, Operation, ReplyAt, WakeCondition};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::partition::{Confirmation, Partitions};
 use crate::units::Offset;
@@ -28,7 +28,7 @@ use alloc::vec::Vec;
 const CARRIED_BYTES_MAX: u64 = 1 << 20;
 
 /// Why a transaction has not begun. Nothing of it was done.
-pub(crate) enum NotBegun {
+pub(crate) enum TransactionNotBegun {
     Refused(RequestError),
     Wait(WakeCondition),
     /// There is room only if messages are removed.
@@ -70,15 +70,17 @@ impl CommitLog {
         partitions: &mut Partitions,
         op: &Operation,
         transaction: &Transaction,
-    ) -> Result<Outcome, NotBegun> {
+    ) -> Result<HandlerOutcome, TransactionNotBegun> {
         for (index, part) in transaction.parts.iter().enumerate() {
             if let Request::Publish(publish) = part
                 && let Some(id) = publish.id.filter(|id| is_of_text(*id))
                 && let Some(target) = partitions.named(name_of(&publish.topic)).map(|partition| partition.id())
             {
                 let checked = partitions.check_text_id(cx, target, id, publish);
-                if let Some(cause) = checked.map_err(|error| NotBegun::Refused(transaction.refusal(index, error)))? {
-                    return Err(NotBegun::Wait(cause));
+                if let Some(cause) =
+                    checked.map_err(|error| TransactionNotBegun::Refused(transaction.refusal(index, error)))?
+                {
+                    return Err(TransactionNotBegun::Wait(cause));
                 }
             }
         }
@@ -88,7 +90,7 @@ impl CommitLog {
         }
         let full = || {
             let sentence = "no room on the disk; nothing of the transaction was done; try again when there is room";
-            NotBegun::Refused(RequestError::new(Code::DiskFull, sentence))
+            TransactionNotBegun::Refused(RequestError::new(Code::DiskFull, sentence))
         };
         if partitions.storage().disk.is_full() {
             return Err(full());
@@ -96,14 +98,14 @@ impl CommitLog {
         let mut plan = TransactionPlan::check(cx, partitions, op, transaction)?;
         let Some(log) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
             self.prepare(cx);
-            return Err(NotBegun::Wait(WakeCondition::CommitLog));
+            return Err(TransactionNotBegun::Wait(WakeCondition::CommitLog));
         };
         plan.make_room(cx, op, transaction)?;
         cx.pump_soon(log.key());
         match make_room(&log, plan.bytes) {
             None => Ok(self.store(cx, partitions, op, plan, transaction.level)),
             Some(Admission::Refused(_)) => Err(full()),
-            Some(_) => Err(NotBegun::Wait(WakeCondition::Room(log.key()))),
+            Some(_) => Err(TransactionNotBegun::Wait(WakeCondition::Room(log.key()))),
         }
     }
 
@@ -115,7 +117,7 @@ impl CommitLog {
         op: &Operation,
         plan: TransactionPlan<'_>,
         level: Level,
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         let log = &self.log.clone().expect("it has room");
         self.set_barriers(log, plan.needs.values().map(|need| (&need.log, need.is_carried)));
         let (mut results, mut acks) = (Vec::with_capacity(plan.parts.len()), Vec::new());
@@ -149,7 +151,7 @@ impl CommitLog {
         );
         assert!(!sharers.iter().any(|sharer| sharer.has_uncovered()), "one record has all parts (P21)");
         log.storage().sharing.expect(&mut op.caller.usage().batch);
-        if blocks { Outcome::BLOCKING } else { Outcome::Pending }
+        if blocks { HandlerOutcome::BLOCKING } else { HandlerOutcome::Pending }
     }
 
     /// Keeps the parts of the next record out of their files. `log` is the commit log. Each of `logs` comes with
@@ -184,19 +186,19 @@ fn answer_repeat(
     partitions: &Partitions,
     op: &Operation,
     transaction: &Transaction,
-) -> Option<Outcome> {
+) -> Option<HandlerOutcome> {
     let publish = transaction.publishes().find(|publish| publish.id.is_some())?;
     let log = partitions.named(name_of(&publish.topic))?.log();
     let first = Offset(log.known(publish)?.offset);
     if first >= log.durable() {
         log.want_durable(cx, first);
-        return Some(Outcome::wait([WakeCondition::Durable(log.key().partition)]));
+        return Some(HandlerOutcome::wait([WakeCondition::Durable(log.key().partition)]));
     }
     if transaction.level.definition().needs_copies {
         cx.notify(Notice::AwaitCopies);
     }
     cx.answer_at(Some(transaction.level), ReplyAt::committed(op.id, None));
-    Some(Outcome::Pending)
+    Some(HandlerOutcome::Pending)
 }
 
 impl<'a> TransactionPlan<'a> {
@@ -206,10 +208,10 @@ impl<'a> TransactionPlan<'a> {
         partitions: &mut Partitions,
         op: &Operation,
         transaction: &'a Transaction,
-    ) -> Result<TransactionPlan<'a>, NotBegun> {
+    ) -> Result<TransactionPlan<'a>, TransactionNotBegun> {
         let (mut plan, mut confirmed, mut acked) = (TransactionPlan::default(), OrderedSet::new(), OrderedMap::new());
         for (index, request) in transaction.parts.iter().enumerate() {
-            let refused = |error| NotBegun::Refused(transaction.refusal(index, error));
+            let refused = |error| TransactionNotBegun::Refused(transaction.refusal(index, error));
             let partition = partitions.find(request.topic().unwrap_or_default()).map_err(refused)?;
             let part = match request {
                 Request::Publish(publish) => {
@@ -220,7 +222,7 @@ impl<'a> TransactionPlan<'a> {
                 }
                 Request::Queue { group, command: QueueCommand::Confirm { offsets, any, .. }, .. } => {
                     let checked = partition.check_confirm(cx, op, group, (offsets, *any), &mut confirmed);
-                    let confirmation = checked.map_err(refused)?.map_err(NotBegun::Wait)?;
+                    let confirmation = checked.map_err(refused)?.map_err(TransactionNotBegun::Wait)?;
                     plan.need(
                         &confirmation.journal,
                         index,
@@ -233,7 +235,7 @@ impl<'a> TransactionPlan<'a> {
                     plan.bytes += commit_record::ack_bytes(group);
                     let earlier = acked.insert((partition.id(), group), Offset(offset.saturating_add(1)));
                     let checked = partition.check_ack(cx, op, group, Offset(*offset), earlier.unwrap_or(Offset(0)));
-                    CheckedPart::Ack(checked.map_err(refused)?.map_err(NotBegun::Wait)?)
+                    CheckedPart::Ack(checked.map_err(refused)?.map_err(TransactionNotBegun::Wait)?)
                 }
                 _ => unreachable!("the transaction was checked"),
             };
@@ -249,7 +251,12 @@ impl<'a> TransactionPlan<'a> {
     }
 
     /// Finds room in every log, and decides what the record takes beside the parts.
-    fn make_room(&mut self, cx: &mut Context, op: &Operation, transaction: &Transaction) -> Result<(), NotBegun> {
+    fn make_room(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        transaction: &Transaction,
+    ) -> Result<(), TransactionNotBegun> {
         let (mut carried, mut growth) = (0, 0);
         for (key, need) in &mut self.needs {
             cx.pump_soon(*key);
@@ -257,13 +264,14 @@ impl<'a> TransactionPlan<'a> {
             match log.make_room_for_parts(op.id.connection, need.count, need.bytes) {
                 None => {}
                 Some(Admission::Refused(error)) => {
-                    return Err(NotBegun::Refused(transaction.refusal(need.first, error)));
+                    return Err(TransactionNotBegun::Refused(transaction.refusal(need.first, error)));
                 }
-                Some(_) => return Err(NotBegun::Wait(WakeCondition::Room(*key))),
+                Some(_) => return Err(TransactionNotBegun::Wait(WakeCondition::Room(*key))),
             }
             if key.is_of_topic() {
                 growth += log.growth(need.bytes);
-                log.over_total_by(growth).map_or(Ok(()), |over| Err(NotBegun::OverTotal(need.log.clone(), over)))?;
+                log.over_total_by(growth)
+                    .map_or(Ok(()), |over| Err(TransactionNotBegun::OverTotal(need.log.clone(), over)))?;
             }
             let before = carried_bytes(cx, log, carried);
             (need.is_carried, carried) = (before.is_some(), carried + before.unwrap_or(0));
@@ -272,7 +280,7 @@ impl<'a> TransactionPlan<'a> {
         if self.bytes + frame::PREFIX_BYTES as u64 > u64::from(LENGTH_MAX) {
             let sentence =
                 "the transaction takes more than 16 MiB on the disk; nothing of it was done; send fewer parts";
-            return Err(NotBegun::Refused(RequestError::new(Code::TooLarge, sentence)));
+            return Err(TransactionNotBegun::Refused(RequestError::new(Code::TooLarge, sentence)));
         }
         Ok(())
     }

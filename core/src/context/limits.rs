@@ -47,7 +47,7 @@ impl Limit {
     ];
 
     /// The limit that an error code stands for. The others have no code of their own, so whoever refuses for
-    /// them calls [`Limits::refused`].
+    /// them calls [`LimitRefusals::refused`].
     pub(crate) fn of(code: Code) -> Option<Limit> {
         match code {
             Code::OverMemory => Some(Limit::Memory),
@@ -76,9 +76,9 @@ impl RefusalCount {
 
 /// The refusals for all limits.
 #[derive(Default)]
-pub(crate) struct Limits([Cell<RefusalCount>; Limit::ALL.len()]);
+pub(crate) struct LimitRefusals([Cell<RefusalCount>; Limit::ALL.len()]);
 
-impl Limits {
+impl LimitRefusals {
     /// Counts a refusal, and prints it if it is the first for some time. `error` names the setting and what helps.
     #[cold]
     pub(crate) fn refused(&self, io: &Io, limit: Limit, error: &str) {

@@ -21,7 +21,7 @@ use crate::config::Config;
 use crate::context::former_partner::FormerPartner;
 use crate::context::leader_lease::LeaderLease;
 use crate::context::limiters::Limiters;
-use crate::context::limits::{Limit, Limits};
+use crate::context::limits::{Limit, LimitRefusals};
 use crate::context::notice::Notice;
 use crate::context::statistics::Statistics;
 use crate::context::timers::Timers;
@@ -76,7 +76,7 @@ pub(crate) struct Context {
     /// A stop waits for scripts, at most until then. New requests wait too, and are refused when it begins.
     pub(crate) draining_until: Option<Instant>,
     pub(crate) statistics: Statistics,
-    pub(crate) limits: Limits,
+    pub(crate) limits: LimitRefusals,
     pub(crate) limiters: Limiters,
     pub(crate) timers: Timers,
     pub(crate) outbox: Outbox,
@@ -119,7 +119,7 @@ impl Context {
             is_alone: false,
             draining_until: None,
             statistics: Statistics::default(),
-            limits: Limits::default(),
+            limits: LimitRefusals::default(),
             limiters: Limiters::default(),
             timers: Timers::default(),
             outbox: Outbox::default(),

@@ -3,7 +3,7 @@
 //! Compaction leaves any subset of the replaced messages, so earlier texts can lack parts. The one that the last root
 //! names is whole: each of its parts is the last message of its key, and they follow each other from index 0 on.
 
-use super::group::Group;
+use super::group::ClassicGroup;
 use super::members::Members;
 use super::modern::ModernGroup;
 use crate::api::AssignedPartitions;
@@ -74,7 +74,7 @@ impl FoundMembers {
             Parser::Generation(parser) => {
                 let mut stored = parser.finish()?;
                 let (lineage, topics) = (stored.lineage, core::mem::take(&mut stored.topics));
-                Some(RestoredGroup { group: Members::Classic(Group::restore(stored)), topics, lineage })
+                Some(RestoredGroup { group: Members::Classic(ClassicGroup::restore(stored)), topics, lineage })
             }
         }
     }

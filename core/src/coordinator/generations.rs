@@ -53,7 +53,7 @@ pub(super) struct Generations {
     /// The last group that began a write of several parts. Such writes take turns, so that a start has only one
     /// incomplete text in memory (P13).
     long_write: Option<Arc<str>>,
-    in_flight: VecDeque<InFlight>,
+    in_flight: VecDeque<UnforcedBatch>,
     in_flight_bytes: usize,
     bytes_on_full_disk: u64,
     memory: Reservation,
@@ -76,7 +76,7 @@ struct GroupGeneration {
 }
 
 /// A batch that may not be durable yet.
-struct InFlight {
+struct UnforcedBatch {
     group: Arc<str>,
     /// What is durable with it.
     version: u64,
@@ -374,7 +374,7 @@ impl Generations {
             return Err(NotAppended::Wait(WakeCondition::Room(log.key())));
         }
         let version = self.entries[name].appended;
-        self.in_flight.push_back(InFlight { group: name.clone(), version, end: log.next(), bytes });
+        self.in_flight.push_back(UnforcedBatch { group: name.clone(), version, end: log.next(), bytes });
         self.in_flight_bytes += bytes;
         if sink.partitions.storage().disk.is_full() {
             self.bytes_on_full_disk += bytes as u64;

@@ -40,7 +40,7 @@ pub(super) type OperationResult = Result<Option<Reply>, KafkaError>;
 
 /// The members of one group that uses Kafka's classic protocol.
 #[derive(Default)]
-pub(super) struct Group {
+pub(super) struct ClassicGroup {
     state: GroupState,
     /// When a rebalance goes on without those who have not answered.
     until: Option<Instant>,
@@ -51,24 +51,24 @@ pub(super) struct Group {
     kind: String,
     protocol: String,
     leader: String,
-    members: OrderedMap<String, Member>,
+    members: OrderedMap<String, ClassicMember>,
     /// The size of the last assignments. It counts during a rebalance too, so that the next ones find room.
     assignment_bytes: usize,
     /// The ids that were given to clients which have not joined with them yet, each with the end of its session.
     expected: OrderedMap<String, Instant>,
-    /// See [`Group::take_change`].
+    /// See [`ClassicGroup::take_change`].
     has_changed: bool,
     changes: MemberChanges,
     stored_topics: StoredTopics,
 }
 
-struct Member {
+struct ClassicMember {
     /// Its last request.
     join: JoinGroup,
     host: String,
     /// It counts only while the group is stable. The next one is stored as edits of this.
     assignment: Bytes,
-    /// How it differs from what is stored, unless [`Group::changes`] has it.
+    /// How it differs from what is stored, unless [`ClassicGroup::changes`] has it.
     edits: Edits,
     /// Its operation that waits for the others: to join while the group is preparing, and to sync while it is completing.
     waiting: Option<OperationId>,
@@ -91,13 +91,13 @@ enum MemberLiveness {
     Absent,
 }
 
-impl Member {
+impl ClassicMember {
     fn metadata(&self, protocol: &str) -> Option<&Bytes> {
         self.join.protocols.iter().find(|(name, _)| name == protocol).map(|(_, metadata)| metadata)
     }
 
     /// Takes over the edits of its earlier self, and adds those between the two. Returns false if edits won't do.
-    fn follow(&mut self, old: &mut Member) -> bool {
+    fn follow(&mut self, old: &mut ClassicMember) -> bool {
         let (before, now) = (&old.join, &self.join);
         let is_alike = old.standing != MemberLiveness::Absent
             && (&old.host, &before.client, &before.who.instance) == (&self.host, &now.client, &now.who.instance)
@@ -116,7 +116,7 @@ impl Member {
         self.expires = cx.now().after_ms(self.join.session_ms);
     }
 
-    fn answer(&mut self, cx: &mut Context, result: impl FnOnce(&Member) -> Result<Reply, KafkaError>) {
+    fn answer(&mut self, cx: &mut Context, result: impl FnOnce(&ClassicMember) -> Result<Reply, KafkaError>) {
         if let Some(operation) = self.waiting.take() {
             self.heard(cx);
             cx.outbox.finish(operation, result(self).map_err(RequestError::from));
@@ -129,13 +129,14 @@ fn bytes_of(join: &JoinGroup) -> usize {
     MEMBER_BYTES + join.client.len() + join.kind.len() + join.who.instance.as_ref().map_or(0, String::len) + protocols
 }
 
-impl Group {
+impl ClassicGroup {
     pub(super) fn len(&self) -> usize {
         self.members.len() + self.expected.len()
     }
 
     pub(super) fn memory(&self) -> u64 {
-        let bytes = |member: &Member| bytes_of(&member.join) + member.replaced.len() + member.edits.as_bytes().len();
+        let bytes =
+            |member: &ClassicMember| bytes_of(&member.join) + member.replaced.len() + member.edits.as_bytes().len();
         let members: usize = self.members.values().map(bytes).sum();
         if self.len() == 0 {
             0
@@ -183,7 +184,7 @@ impl Group {
         cx.memory.admit_ongoing(StateGrowth { object, bytes, added_bytes }).map(drop)
     }
 
-    /// When to call [`Group::expire`]. `None`: nobody is left.
+    /// When to call [`ClassicGroup::expire`]. `None`: nobody is left.
     pub(super) fn deadline(&self) -> Option<Instant> {
         let silent = self.members.values().filter(|member| member.waiting.is_none()).map(|member| member.expires);
         silent.chain(self.expected.values().copied()).chain(self.until.filter(|_| self.len() > 0)).min()
@@ -191,7 +192,7 @@ impl Group {
 
     pub(super) fn view(&self, with_members: bool) -> GroupView {
         let is_decided = matches!(self.state, GroupState::Completing | GroupState::Stable);
-        let member = |(id, member): (&String, &Member)| MemberView {
+        let member = |(id, member): (&String, &ClassicMember)| MemberView {
             id: id.clone(),
             instance: member.join.who.instance.clone(),
             client: member.join.client.clone(),
@@ -272,8 +273,8 @@ impl Group {
     }
 
     /// With these members, and without lineage and topics.
-    fn to_stored<'a>(&self, members: impl Iterator<Item = (&'a String, &'a Member)>) -> StoredGeneration {
-        let member = |(id, member): (&String, &Member)| StoredMember {
+    fn to_stored<'a>(&self, members: impl Iterator<Item = (&'a String, &'a ClassicMember)>) -> StoredGeneration {
+        let member = |(id, member): (&String, &ClassicMember)| StoredMember {
             id: id.clone(),
             client: member.join.client.clone(),
             host: member.host.clone(),
@@ -297,8 +298,8 @@ impl Group {
         }
     }
 
-    /// Call [`Group::begin_sessions`] when it is served.
-    pub(super) fn restore(stored: StoredGeneration) -> Group {
+    /// Call [`ClassicGroup::begin_sessions`] when it is served.
+    pub(super) fn restore(stored: StoredGeneration) -> ClassicGroup {
         let StoredGeneration { number, began_ms, kind, protocol, leader, .. } = stored;
         let mut members = OrderedMap::new();
         for member in stored.members {
@@ -315,10 +316,13 @@ impl Group {
             };
             let standing = if member.is_absent { MemberLiveness::Absent } else { MemberLiveness::Restored };
             let (expires, edits) = (Instant::default(), Edits::default());
-            members.insert(id, Member { join, host, assignment, edits, waiting: None, expires, replaced, standing });
+            members.insert(
+                id,
+                ClassicMember { join, host, assignment, edits, waiting: None, expires, replaced, standing },
+            );
         }
         let state = if stored.is_rebalancing { GroupState::Preparing } else { GroupState::Stable };
-        Group {
+        ClassicGroup {
             state,
             generation: number,
             generation_ms: began_ms,
@@ -327,7 +331,7 @@ impl Group {
             leader,
             assignment_bytes: members.values().map(|member| member.assignment.len()).sum(),
             members,
-            ..Group::default()
+            ..ClassicGroup::default()
         }
     }
 
@@ -375,7 +379,7 @@ impl Group {
         self.expected.remove(&id);
         self.kind = join.kind.clone();
         let host = format!("/{}", op.caller.address());
-        let mut member = Member {
+        let mut member = ClassicMember {
             join: join.clone(),
             host,
             assignment: Bytes::new(),
@@ -437,7 +441,7 @@ impl Group {
         self.members.iter().find(|(_, member)| member.join.who.instance.as_deref() == Some(instance)).map(|(id, _)| id)
     }
 
-    fn member(&mut self, who: &MemberIdentity) -> Result<&mut Member, KafkaError> {
+    fn member(&mut self, who: &MemberIdentity) -> Result<&mut ClassicMember, KafkaError> {
         match who.instance.as_deref().map(|instance| self.id_of(instance)) {
             Some(None) => Err(KafkaError::UnknownMember),
             Some(Some(id)) if *id != who.member => {
@@ -451,7 +455,7 @@ impl Group {
     }
 
     /// A member of this generation was heard of.
-    fn current(&mut self, cx: &Context, who: &MemberIdentity) -> Result<&mut Member, KafkaError> {
+    fn current(&mut self, cx: &Context, who: &MemberIdentity) -> Result<&mut ClassicMember, KafkaError> {
         let generation = self.generation;
         let member = self.member(who)?;
         if who.generation != generation || member.standing == MemberLiveness::Absent {
@@ -551,7 +555,7 @@ impl Group {
         assignments: &[(String, Bytes)],
     ) -> OperationResult {
         let (state, kind, protocol) = (self.state, String::from(self.kind()), self.protocol.clone());
-        let result = |member: &Member| {
+        let result = |member: &ClassicMember| {
             Reply::Assignment(Box::new(SyncResult {
                 kind: kind.clone(),
                 protocol: protocol.clone(),
@@ -632,7 +636,8 @@ impl Group {
         let is_over = self.until.is_some_and(|until| until <= now);
         let has_not_assigned = is_over && self.state == GroupState::Completing;
         self.expected.retain(|_, expires| *expires > now);
-        let is_expired = |member: &Member| member.waiting.is_none() && (member.expires <= now || has_not_assigned);
+        let is_expired =
+            |member: &ClassicMember| member.waiting.is_none() && (member.expires <= now || has_not_assigned);
         for (id, _) in self.members.extract_if(|_, member| is_expired(member)) {
             self.changes.note(&id, before);
         }

@@ -1,6 +1,6 @@
 //! The members of a group of any type. A group changes its type only while it has none.
 
-use super::group::Group;
+use super::group::ClassicGroup;
 use super::modern::ModernGroup;
 use crate::api::{AssignedPartitions, Commit, GroupView, MemberIdentity};
 use crate::context::Context;
@@ -11,13 +11,13 @@ use crate::units::Instant;
 
 /// The members of one Kafka group, whichever protocol it uses.
 pub(super) enum Members {
-    Classic(Group),
+    Classic(ClassicGroup),
     Modern(ModernGroup),
 }
 
 impl Default for Members {
     fn default() -> Members {
-        Members::Classic(Group::default())
+        Members::Classic(ClassicGroup::default())
     }
 }
 
@@ -40,7 +40,7 @@ impl Members {
     }
 
     /// For a request of a classic member.
-    pub(super) fn classic(&mut self) -> Result<&mut Group, KafkaError> {
+    pub(super) fn classic(&mut self) -> Result<&mut ClassicGroup, KafkaError> {
         match self {
             Members::Classic(group) => Ok(group),
             Members::Modern(_) => Err(KafkaError::UnknownMember),

@@ -63,7 +63,7 @@ use crate::format::layout::KAFKA_COMMITS;
 use crate::format::names;
 use crate::group_type::GroupType;
 use crate::io::{LogKey, TaskId};
-use crate::operation::{Caller, HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{Caller, HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::partition::{NotPublished, Partitions};
 use crate::units::Instant;
@@ -71,7 +71,7 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use emptied::EmptyGroups;
 use generations::Generations;
-use group::Group;
+use group::ClassicGroup;
 use load::CommitLoader;
 use members::Members;
 use records::GroupRecords;
@@ -257,7 +257,7 @@ impl Coordinator {
         op: &Operation,
         name: &Arc<str>,
         command: &KafkaGroupCommand,
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         if let Some(wait) = self.await_load(cx, partitions, is_of_member(command))? {
             return Ok(wait);
         }
@@ -299,7 +299,7 @@ impl Coordinator {
             }
             KafkaGroupCommand::Join { join } => {
                 let allowance = self.consumer_allowance(cx);
-                self.classic(name).unwrap_or(&Group::default()).admit_join(cx, name, join, allowance)?;
+                self.classic(name).unwrap_or(&ClassicGroup::default()).admit_join(cx, name, join, allowance)?;
                 let is_restarted = join.who.member.is_empty() && join.who.instance.is_some();
                 let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
                 self.change(cx, partitions, name, |group, cx| group.classic()?.join(cx, op, join, newest_ms))
@@ -362,7 +362,7 @@ impl Coordinator {
             KafkaGroupCommand::ResetCommits { commits } => return self.commit(cx, partitions, op, name, commits),
             KafkaGroupCommand::Forget { places } => return self.forget(cx, partitions, op, name, places.as_deref()),
         };
-        Ok(result?.map_or(Outcome::BLOCKING, Outcome::Done))
+        Ok(result?.map_or(HandlerOutcome::BLOCKING, HandlerOutcome::Done))
     }
 
     pub(crate) fn run_share_session(
@@ -387,7 +387,7 @@ impl Coordinator {
         cx: &mut Context,
         partitions: &Partitions,
         is_member: bool,
-    ) -> Result<Option<Outcome>, RequestError> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         if self.load.is_done(partitions)? {
             return Ok(None);
         }
@@ -395,10 +395,10 @@ impl Coordinator {
             return Err(KafkaError::Loading.into());
         }
         cx.timers.advance(&mut self.timer, self.load_wait_end, Timer::Members);
-        Ok(Some(Outcome::wait([load_cause()])))
+        Ok(Some(HandlerOutcome::wait([load_cause()])))
     }
 
-    fn classic(&self, name: &str) -> Option<&Group> {
+    fn classic(&self, name: &str) -> Option<&ClassicGroup> {
         if let Members::Classic(group) = self.members(name)? { Some(group) } else { None }
     }
 
@@ -422,7 +422,7 @@ impl Coordinator {
         op: &Operation,
         name: &Arc<str>,
         commits: &[Commit],
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         match self.revoke_outdated(cx, partitions, name)? {
             Some(wait) => Ok(wait),
             None => self.store.commit(cx, partitions, op, name, commits),
@@ -437,7 +437,7 @@ impl Coordinator {
         op: &Operation,
         name: &Arc<str>,
         places: Option<&[TopicPartition]>,
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         if !self.exists(name) {
             return Err(KafkaError::NoGroup.into());
         }
@@ -448,14 +448,14 @@ impl Coordinator {
             };
             let subscribed = subscribed_among(cx, group, places);
             if !subscribed.is_empty() {
-                return Ok(Outcome::Done(Reply::Subscribed(subscribed)));
+                return Ok(HandlerOutcome::Done(Reply::Subscribed(subscribed)));
             }
         }
         if let Some(wait) = self.revoke_outdated(cx, partitions, name)? {
             return Ok(wait);
         }
         let outcome = self.store.forget(cx, partitions, op, name, places)?;
-        if places.is_none() && !matches!(outcome, Outcome::Wait(_)) {
+        if places.is_none() && !matches!(outcome, HandlerOutcome::Wait(_)) {
             // It can have ids with which nobody has joined yet.
             self.change(cx, partitions, name, |group, _| *group = Members::default());
             self.emptied.remove(name);

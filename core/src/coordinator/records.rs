@@ -11,7 +11,7 @@ use crate::budget::reserve::StateGrowth;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::group_record::{GroupRecord, UsedQueue};
-use crate::operation::{Operation, Outcome};
+use crate::operation::{HandlerOutcome, Operation};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::partition::{NotPublished, Partitions};
 use alloc::format;
@@ -74,7 +74,7 @@ impl GroupRecords {
         op: &Operation,
         group: &Arc<str>,
         change: &RecordChange,
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         let mut record = self.get(group).clone();
         match change {
             // The ballast is for commits (P11).
@@ -116,7 +116,7 @@ impl GroupRecords {
         let mut batch = CommitBatch::default();
         record.push_to(&mut batch.batch, group);
         let outcome = store.append(cx, partitions, op, batch)?;
-        if matches!(outcome, Outcome::Pending) {
+        if matches!(outcome, HandlerOutcome::Pending) {
             self.set(group.clone(), record);
         }
         Ok(outcome)

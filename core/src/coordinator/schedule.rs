@@ -12,7 +12,7 @@ use crate::context::timers::Timer;
 use crate::error::{Code, RequestError};
 use crate::format::layout::KAFKA_COMMITS;
 use crate::group_type::GroupType;
-use crate::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Wait, WakeCondition};
 use crate::partition::{NotPublished, Partitions};
 use crate::units::Instant;
 use alloc::sync::Arc;
@@ -85,11 +85,11 @@ impl Coordinator {
         cx: &mut Context,
         partitions: &mut Partitions,
         name: &Arc<str>,
-    ) -> Result<Option<Outcome>, NotPublished> {
+    ) -> Result<Option<HandlerOutcome>, NotPublished> {
         let group = self.groups.get_mut(name).map(|(group, ..)| group);
         let cause =
             self.generations.supersede(&mut MessageSink { cx, partitions, store: &mut self.store }, name, group);
-        Ok(cause?.map(|cause| Outcome::wait([cause])))
+        Ok(cause?.map(|cause| HandlerOutcome::wait([cause])))
     }
 
     /// When this wait for the disk ends. A member sends no heartbeats while it waits, and must not time out.
@@ -132,14 +132,14 @@ impl Coordinator {
             }
         }
         if self.generations.is_durable(name, wait.version) {
-            return Ok(Outcome::Done(Reply::MembersStored { is_durable: true }));
+            return Ok(HandlerOutcome::Done(Reply::MembersStored { is_durable: true }));
         }
         if wait.is_repeated && !log.has_space() {
             self.generations.report_no_room(cx, name);
             return Err(RequestError::new(Code::DiskFull, "no room to store the members of the group; try again"));
         }
         let deadline = Some(self.store_deadline(cx, partitions, op, name, wait));
-        Ok(Outcome::Wait(Wait { causes, deadline, request: None }))
+        Ok(HandlerOutcome::Wait(Wait { causes, deadline, request: None }))
     }
 
     /// A broker that stops writes nothing: it refuses heartbeats, so sessions end though their members are alive.

@@ -22,7 +22,7 @@ use crate::error::{Code, KafkaError, RequestError};
 use crate::format::group_record::GroupRecord;
 use crate::format::names;
 use crate::io::LogKey;
-use crate::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{Caller, Consumer, HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::partition::{Partition, Partitions, WorkerLoad};
 use crate::units::Instant;
@@ -107,7 +107,7 @@ impl ShareSessions {
                 Ok(Reply::Done)
             }
         };
-        Ok(Outcome::Done(result?))
+        Ok(HandlerOutcome::Done(result?))
     }
 
     pub(super) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, caller: &Caller) {
@@ -303,10 +303,10 @@ impl ShareSession {
         call: &SessionCall<'_>,
         limits: AcquireLimits,
         excluded: &[TopicIdPartition],
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         // A client that has closed its sending side can't acknowledge.
         if call.op.caller.has_ended() {
-            return Outcome::Done(Reply::no_messages());
+            return HandlerOutcome::Done(Reply::no_messages());
         }
         let (queue, mut causes) = (call.queue(), Vec::new());
         let in_queue = |journal: &LogKey| partitions.get(journal.partition)?.holding(cx, *journal, &call.op.caller);
@@ -335,8 +335,8 @@ impl ShareSession {
                 return pause;
             }
             match found.acquire(cx, call.op, &queue, partition, limits) {
-                None | Some((_, Outcome::Done(_))) => {}
-                Some((_, Outcome::Wait(wait))) => {
+                None | Some((_, HandlerOutcome::Done(_))) => {}
+                Some((_, HandlerOutcome::Wait(wait))) => {
                     is_outranked = by_priority && wait.deadline.is_none();
                     causes.extend(wait.causes);
                 }
@@ -354,11 +354,11 @@ impl ShareSession {
             }
         }
         if call.op.deadline.is_some_and(|deadline| deadline <= cx.now()) {
-            return Outcome::Done(Reply::no_messages());
+            return HandlerOutcome::Done(Reply::no_messages());
         }
         self.waiting = Some(call.op.id);
         causes.push(WakeCondition::Rotation);
-        Outcome::no_messages(&cx.config, cx.now(), causes, limits.wait_ms)
+        HandlerOutcome::no_messages(&cx.config, cx.now(), causes, limits.wait_ms)
     }
 }
 
@@ -416,7 +416,7 @@ impl SessionCall<'_> {
             return Ok(outcome);
         }
         let mut outcome = found.await_force(cx, self.op, &queue)?;
-        if let Outcome::Wait(wait) = &mut outcome {
+        if let HandlerOutcome::Wait(wait) = &mut outcome {
             let (group, member) = (self.group.clone(), self.member.clone());
             let only_force = command::Acknowledge { group, member, partition, acknowledgements: Vec::new() };
             wait.request = Some(Box::new(only_force.into()));

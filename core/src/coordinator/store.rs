@@ -14,7 +14,7 @@
 use super::index::{CommitIndex, KEY_BYTES};
 use crate::access::Right;
 use crate::api::{
-    AssignedPartitions, Commit, Content, GroupCommits, GroupOffset, Level, Publish, Reply, TopicPartition,
+    AssignedPartitions, Commit, Content, GroupCommits, Level, PartitionProgress, Publish, Reply, TopicPartition,
 };
 use crate::budget::account::Reservation;
 use crate::budget::memory::MemoryCategory;
@@ -33,7 +33,7 @@ use crate::format::transactional_id::TransactionParts;
 use crate::io::LogKey;
 use crate::log::LogHandle;
 use crate::log::commit::PendingReply;
-use crate::operation::{LastBatchId, Operation, Outcome, Output, WakeCondition};
+use crate::operation::{HandlerOutcome, LastBatchId, Operation, Output, WakeCondition};
 use crate::ordered::{OrderedMap, OrderedSet, sort_by_key};
 use crate::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::units::Offset;
@@ -105,11 +105,11 @@ impl CommitStore {
     // ---- requests ----
 
     /// Answers when the commits that were made so far are durable. So the next owner of a partition gets the last one.
-    pub(super) fn settle(&self, cx: &mut Context, op: &Operation) -> Outcome {
-        let Some((log, end, _)) = self.pending.back() else { return Outcome::Done(Reply::Done) };
+    pub(super) fn settle(&self, cx: &mut Context, op: &Operation) -> HandlerOutcome {
+        let Some((log, end, _)) = self.pending.back() else { return HandlerOutcome::Done(Reply::Done) };
         cx.outbox.push(op.id, Output::Held(Reply::Done));
         log.wait(Level::Durable, *end - 1, op.id, PendingReply::Held);
-        Outcome::Pending
+        HandlerOutcome::Pending
     }
 
     pub(super) fn commit(
@@ -119,7 +119,7 @@ impl CommitStore {
         op: &Operation,
         group: &Arc<str>,
         commits: &[Commit],
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         let (mut batch, mut topics) = (CommitBatch::default(), OrderedSet::new());
         for commit in commits {
             let place = partitions.without_offsets_alias(&commit.place);
@@ -136,7 +136,7 @@ impl CommitStore {
             }
         }
         if !self.register(cx, partitions, group, topics, commits.len())? {
-            return Ok(Outcome::wait([WakeCondition::Room(own_partition(partitions).log().key())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Room(own_partition(partitions).log().key())]));
         }
         self.append(cx, partitions, op, batch)
     }
@@ -193,7 +193,7 @@ impl CommitStore {
         op: &Operation,
         group: &Arc<str>,
         places: Option<&[TopicPartition]>,
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         // An empty topic with the name of the alias can have a commit of its own.
         let both_names = |place| [Cow::Borrowed(place), partitions.without_offsets_alias(place)];
         let places: Option<OrderedSet<Cow<'_, TopicPartition>>> =
@@ -300,7 +300,7 @@ impl CommitStore {
         op: &Operation,
         group: &Arc<str>,
         only: Option<&Arc<str>>,
-    ) -> Vec<GroupOffset> {
+    ) -> Vec<PartitionProgress> {
         let mut offsets = Vec::new();
         for topic in self.topics_of(cx, group) {
             if only.is_some_and(|only| only != topic)
@@ -402,16 +402,16 @@ impl CommitStore {
         partitions: &mut Partitions,
         op: &Operation,
         CommitBatch { commits, batch }: CommitBatch,
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         if batch.count() == 0 {
-            return Ok(Outcome::Done(Reply::Done));
+            return Ok(HandlerOutcome::Done(Reply::Done));
         }
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
         let level = if cx.awaits_copies() && !op.is_held_change { Level::Replicated } else { Level::Durable };
         let publish = Publish { topic: None, level, id: None, priority: 0, content: Content::Batch(batch) };
         let partition = own_partition(partitions);
         let outcome = partition.append(cx, op, &publish, Publisher::Broker)?;
-        if matches!(outcome, Outcome::Pending) {
+        if matches!(outcome, HandlerOutcome::Pending) {
             self.appended(partition.log(), commits);
         }
         Ok(outcome)

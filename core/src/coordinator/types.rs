@@ -10,7 +10,7 @@ use crate::budget::reserve::StateGrowth;
 use crate::context::Context;
 use crate::error::KafkaError;
 use crate::group_type::GroupType;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation};
 use crate::partition::{NotPublished, Partitions};
 use crate::units::Offset;
 use alloc::boxed::Box;
@@ -105,7 +105,7 @@ impl Coordinator {
             }
             result
         });
-        Ok(Outcome::Done(Reply::Heartbeat(Box::new(result?))))
+        Ok(HandlerOutcome::Done(Reply::Heartbeat(Box::new(result?))))
     }
 
     /// How large a new member of a consumer group may be although the memory is full. That may be full of segments
@@ -128,7 +128,7 @@ impl Coordinator {
         op: &Operation,
         name: &Arc<str>,
         change: &RecordChange,
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         match change {
             RecordChange::Configs(_) => {}
             RecordChange::AddQueues(_) | RecordChange::AwaitTopics { .. } => self.check_type(name, GroupType::Share)?,
@@ -176,6 +176,6 @@ impl Coordinator {
             let partition = partitions.at(&TopicPartition { topic: topic.clone(), index });
             all.push(partition.ok().and_then(|partition| partition.progress_of(cx, &queue)));
         }
-        Ok(Outcome::Done(Reply::QueueProgress(all)))
+        Ok(HandlerOutcome::Done(Reply::QueueProgress(all)))
     }
 }

@@ -7,7 +7,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::error::KafkaError;
 use crate::group_type::GroupType;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation};
 use crate::ordered::OrderedSet;
 use crate::partition::Partitions;
 
@@ -50,6 +50,6 @@ impl Coordinator {
         names.extend(self.records.groups());
         cx.io.spend(names.len() as u64 * meter::TOPIC);
         names.retain(|name| cx.may_see_group(op, name));
-        Ok(Outcome::Done(Reply::KafkaGroups(names.into_iter().map(|name| self.view(name, false)).collect())))
+        Ok(HandlerOutcome::Done(Reply::KafkaGroups(names.into_iter().map(|name| self.view(name, false)).collect())))
     }
 }

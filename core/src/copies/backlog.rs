@@ -9,12 +9,12 @@ use alloc::vec::Vec;
 
 /// All effects since the beginning of the process.
 #[derive(Default)]
-pub(super) struct Backlog {
+pub(super) struct EffectBacklog {
     pub(super) entries: Vec<StreamEntry>,
     bytes: u64,
 }
 
-impl Backlog {
+impl EffectBacklog {
     /// Appends an entry. Returns how much memory the backlog takes now.
     pub(super) fn push(&mut self, entry: StreamEntry) -> u64 {
         self.bytes += memory_of(&entry.effect);

@@ -34,20 +34,20 @@ use alloc::vec::Vec;
 
 /// The configured directories and the store, from which a start chooses.
 #[derive(Clone, Debug, Default)]
-pub struct Given {
+pub struct ConfiguredPlaces {
     /// All directories. The index of each is its [`CopyId`]. The first one is `--data`.
-    pub directories: Vec<GivenDirectory>,
+    pub directories: Vec<ConfiguredDirectory>,
     /// How many directories must have a message before it is answered `REPLICATED`.
     pub needed: Needed,
     /// Random bytes, for directories that become copies for the first time.
     pub entropy: LogId,
     /// A copy in an object store. Its [`CopyId`] follows those of the directories.
-    pub store: Option<GivenStore>,
+    pub store: Option<ConfiguredStore>,
 }
 
 /// An object store.
 #[derive(Clone, Debug)]
-pub struct GivenStore {
+pub struct ConfiguredStore {
     /// The store's address, for error messages.
     pub name: String,
     /// Whether to take over from the store if no directory has messages.
@@ -58,7 +58,7 @@ pub struct GivenStore {
 
 /// A directory to choose from.
 #[derive(Clone, Debug, Default)]
-pub struct GivenDirectory {
+pub struct ConfiguredDirectory {
     /// The directory's path, for error messages.
     pub name: String,
     /// Why the directory can't be used. `None`: it is usable.
@@ -125,17 +125,17 @@ pub type Chooser = Tool<Choice>;
 
 impl Chooser {
     /// Creates a chooser. It begins with the event `Start`.
-    pub fn new(given: Given) -> Chooser {
+    pub fn new(given: ConfiguredPlaces) -> Chooser {
         Tool::running(|io| choose(io, given, false, None))
     }
 
     /// As [`Chooser::new`], but it refuses to begin without any data, as it would if no disk is mounted.
-    pub fn requiring_data(given: Given) -> Chooser {
+    pub fn requiring_data(given: ConfiguredPlaces) -> Chooser {
         Tool::running(|io| choose(io, given, true, None))
     }
 
     /// Creates a chooser for a process of a pair that was the standby. It takes over if the standby has decided to.
-    pub fn in_pair(mut given: Given, succession: Succession) -> Chooser {
+    pub fn in_pair(mut given: ConfiguredPlaces, succession: Succession) -> Chooser {
         given.store.iter_mut().for_each(|store| store.take_over = succession.known().from.is_some());
         // The last bit says which of the two nodes this is for Kafka's clients.
         let is_second = succession.known().from.is_some_and(|set| set[15] & 1 == 0);
@@ -171,7 +171,12 @@ enum ChoiceError {
     Unclear(String),
 }
 
-async fn choose(io: Io, mut given: Given, requires_data: bool, pair: Option<Succession>) -> Result<Choice, String> {
+async fn choose(
+    io: Io,
+    mut given: ConfiguredPlaces,
+    requires_data: bool,
+    pair: Option<Succession>,
+) -> Result<Choice, String> {
     let mut unmarked = Vec::new();
     // Each round leaves out a directory that has failed.
     loop {
@@ -185,7 +190,7 @@ async fn choose(io: Io, mut given: Given, requires_data: bool, pair: Option<Succ
     }
 }
 
-async fn look_at_all(io: &Io, given: &Given) -> Result<Vec<UsableDirectory>, ChoiceError> {
+async fn look_at_all(io: &Io, given: &ConfiguredPlaces) -> Result<Vec<UsableDirectory>, ChoiceError> {
     let mut found = Vec::new();
     for (copy, directory) in (0..).map(CopyId).zip(&given.directories) {
         if directory.unusable.is_none() {
@@ -203,7 +208,7 @@ async fn look_at_all(io: &Io, given: &Given) -> Result<Vec<UsableDirectory>, Cho
 /// case the broker serves, and tries the store again meanwhile.
 async fn ask_store(
     io: &Io,
-    given: &Given,
+    given: &ConfiguredPlaces,
     pair: Option<&Succession>,
     found: &mut Vec<UsableDirectory>,
 ) -> Result<Option<Membership>, ChoiceError> {
@@ -263,7 +268,7 @@ fn ignore_own_marks(found: &mut [UsableDirectory], unmarked: &mut Vec<CopyId>) {
 
 async fn try_to_choose(
     io: &Io,
-    given: &Given,
+    given: &ConfiguredPlaces,
     requires_data: bool,
     pair: Option<&Succession>,
     unmarked: &mut Vec<CopyId>,
@@ -367,7 +372,7 @@ fn may_be_behind(chosen: Membership, found: &[UsableDirectory], directories: u64
 /// Begins a new run with the chosen directory alone. The others join it when they have everything.
 async fn begin(
     io: &Io,
-    given: &Given,
+    given: &ConfiguredPlaces,
     found: &[UsableDirectory],
     chosen: &UsableDirectory,
 ) -> Result<Membership, ChoiceError> {
@@ -456,7 +461,11 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, C
 }
 
 /// Picks the primary, or returns an error message.
-async fn pick<'a>(io: &Io, found: &'a [UsableDirectory], given: &Given) -> Result<&'a UsableDirectory, String> {
+async fn pick<'a>(
+    io: &Io,
+    found: &'a [UsableDirectory],
+    given: &ConfiguredPlaces,
+) -> Result<&'a UsableDirectory, String> {
     let data: Vec<(&UsableDirectory, Membership)> =
         found.iter().filter_map(|found| Some((found, found.data()?))).collect();
     let Some((one, known)) = data.first() else { return pick_empty(found, given) };
@@ -522,7 +531,7 @@ async fn pick<'a>(io: &Io, found: &'a [UsableDirectory], given: &Given) -> Resul
 }
 
 /// The first start of all serves from `--data`.
-fn pick_empty<'a>(found: &'a [UsableDirectory], given: &Given) -> Result<&'a UsableDirectory, String> {
+fn pick_empty<'a>(found: &'a [UsableDirectory], given: &ConfiguredPlaces) -> Result<&'a UsableDirectory, String> {
     if let Some(unfinished) = found.iter().find(|found| found.membership.is_some()) {
         return Err(format!(
             "{} is the directory of a standby, or a copy that was not complete, and no other one can be used{}; \
@@ -538,7 +547,7 @@ fn pick_empty<'a>(found: &'a [UsableDirectory], given: &Given) -> Result<&'a Usa
 }
 
 /// Why directories can't be used, in parentheses, for the end of an error message.
-fn reasons(given: &Given) -> String {
+fn reasons(given: &ConfiguredPlaces) -> String {
     let unusable = given.directories.iter().filter_map(|of| Some(format!("{}: {}", of.name, of.unusable.as_ref()?)));
     let reasons = unusable.collect::<Vec<_>>().join("; ");
     if reasons.is_empty() { reasons } else { format!(" ({reasons})") }

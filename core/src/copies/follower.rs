@@ -13,7 +13,7 @@
 //! The copy must not fail for that: it need not have an index that is removed, and one that only it has goes with its
 //! segment or before a new one.
 
-use super::direct::format::Record;
+use super::direct::format::RelayRecord;
 use super::names::FilePaths;
 use super::stream::{StreamEntry, changes_names};
 use crate::budget::account::Reservation;
@@ -56,7 +56,7 @@ impl StoreBatching {
 /// The record of a relay log, which the follower of a store keeps in step with its effects (`direct/record.rs`).
 struct FollowedRecord {
     file: FileId,
-    record: Record,
+    record: RelayRecord,
     /// Effects were emitted since the record was last forced.
     is_due: bool,
     /// The position in the last record that the store has kept.
@@ -246,7 +246,7 @@ impl Follower {
     }
 
     /// From now on the follower updates the record in this file.
-    pub(super) fn begin_record(&mut self, file: FileId, record: Record) {
+    pub(super) fn begin_record(&mut self, file: FileId, record: RelayRecord) {
         debug_assert!(self.is_store && self.missing.is_empty(), "only a complete store has a record");
         self.end_record();
         self.record = Some(FollowedRecord { file, record, is_due: false, confirmed: 0 });

@@ -7,7 +7,7 @@ use crate::effect::{Effect, EffectId};
 use crate::ordered::OrderedSet;
 
 #[derive(Default)]
-pub(super) struct InFlight {
+pub(super) struct EffectsInFlight {
     all: OrderedSet<EffectId>,
     /// When an effect last ended, or began while no other was in flight.
     answered_ns: u64,
@@ -18,7 +18,7 @@ pub(super) struct InFlight {
     progress_ns: u64,
 }
 
-impl InFlight {
+impl EffectsInFlight {
     /// Tracks an effect. Effects must begin in the order of their ids.
     pub(super) fn begin(&mut self, now_ns: u64, id: EffectId, is_needed: bool) {
         if self.all.is_empty() {
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn effects_that_overtake_a_needed_one_are_no_progress() {
-        let mut in_flight = InFlight::default();
+        let mut in_flight = EffectsInFlight::default();
         in_flight.begin(10, EffectId(1), true);
         for (id, is_needed) in [(2, false), (3, true)] {
             in_flight.begin(20, EffectId(id), is_needed);
@@ -85,7 +85,7 @@ mod tests {
 
     #[test]
     fn a_queue_that_moves_is_progress() {
-        let mut in_flight = InFlight::default();
+        let mut in_flight = EffectsInFlight::default();
         for (id, is_needed) in [(1, false), (2, true), (3, true)] {
             in_flight.begin(0, EffectId(id), is_needed);
         }
@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_slow_read_counts_only_while_nothing_else_ends() {
-        let mut in_flight = InFlight::default();
+        let mut in_flight = EffectsInFlight::default();
         in_flight.begin(10, EffectId(1), false);
         assert_eq!(in_flight.stalled_since_ns(), Some(10));
         in_flight.begin(20, EffectId(2), true);

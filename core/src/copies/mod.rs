@@ -49,13 +49,13 @@ mod take_over;
 mod transfer;
 
 pub(crate) use choose::look_at_directory;
-pub use choose::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, StartOfCopy};
+pub use choose::{Choice, Chooser, ConfiguredDirectory, ConfiguredPlaces, ConfiguredStore, Needed, StartOfCopy};
 pub use direct::{PairPromise, RelayChannel};
 pub use location::Location;
 pub(crate) use make::make_copy;
 pub use mirror::Succession;
 pub(crate) use mirror::{ConfirmedState, HOME};
-pub(crate) use run::{NotBegun, begin_run, end_run};
+pub(crate) use run::{RunNotBegun, begin_run, end_run};
 pub use standby::Standby;
 pub use standby_schedule::{CopyAheadSchedule, StandbyAction, TakeoverSchedule};
 pub(crate) use take_over::show_life;
@@ -75,13 +75,13 @@ use alloc::collections::VecDeque;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-use backlog::Backlog;
+use backlog::EffectBacklog;
 use core::cell::RefCell;
 use core::future::poll_fn;
 use core::task::Poll;
 use direct::{Relay, RelayState};
 use follower::Follower;
-use in_flight::{InFlight, only_reads};
+use in_flight::{EffectsInFlight, only_reads};
 use location::Locations;
 use stall::StallDetector;
 use stamps::Stamps;
@@ -147,7 +147,7 @@ pub(crate) struct Copy {
     pub(crate) task: Option<TaskId>,
     /// The task that builds this copy is listing the primary, so no file name may change there.
     holds_names: bool,
-    in_flight: InFlight,
+    in_flight: EffectsInFlight,
     /// The copy is a store that does not answer, and the broker has reported that (`COPY_SILENT`).
     is_silent: bool,
     pause_ns: u64,
@@ -353,7 +353,7 @@ pub(crate) struct Copies {
     stall: Option<StallDetector>,
     uploaded_bytes: u64,
     /// The effects that the store must repeat after a takeover. `None`: the store is rebuilt like any other copy.
-    backlog: Option<Backlog>,
+    backlog: Option<EffectBacklog>,
     pub(crate) stamps: Stamps,
     /// The run in which the store last became a member. 0: it has not been one in this process.
     store_run: u64,
@@ -373,7 +373,7 @@ impl Copies {
                 follower: None,
                 task: None,
                 holds_names: false,
-                in_flight: InFlight::default(),
+                in_flight: EffectsInFlight::default(),
                 is_silent: false,
                 pause_ns: RETRY_NS,
                 lost_because: String::new(),
@@ -433,7 +433,7 @@ impl Copies {
     /// Makes this broker the primary of a pair. `is_same_as_store`: it has just taken over, and still has the claim.
     pub(crate) fn join_pair(&mut self, is_same_as_store: bool) {
         self.stall = Some(StallDetector::default());
-        self.backlog = is_same_as_store.then(Backlog::default);
+        self.backlog = is_same_as_store.then(EffectBacklog::default);
     }
 
     fn is_in_pair(&self) -> bool {
@@ -834,7 +834,7 @@ impl Copies {
     pub(crate) fn replace(&mut self, id: CopyId, location: Option<Location>) {
         let copy = self.get_mut(id);
         // The old disk may never answer.
-        copy.in_flight = InFlight::default();
+        copy.in_flight = EffectsInFlight::default();
         (copy.state, copy.membership, copy.is_replaced) = (CopyState::Unusable, Membership::default(), true);
         self.locations.all[id.0 as usize].file_system = None;
         if let Some(location) = location {

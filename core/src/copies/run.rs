@@ -16,7 +16,7 @@ use core::task::Poll;
 
 /// Why a new run has not begun.
 #[derive(Debug)]
-pub(crate) enum NotBegun {
+pub(crate) enum RunNotBegun {
     /// This copy can't be written.
     Copy(CopyId, IoError),
     /// The primary has no free space. The run can be tried again.
@@ -26,7 +26,7 @@ pub(crate) enum NotBegun {
 }
 
 /// Writes the number of a new run into the primary and all complete copies, which become its members.
-pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), NotBegun> {
+pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), RunNotBegun> {
     let run = copies.borrow().membership.tried + 1;
     let members = members(&copies);
     copies.borrow_mut().is_run_due = false;
@@ -74,7 +74,7 @@ pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), Not
 
 /// Marks the run as cleanly ended: all its copies have the same data. So the next start can choose any of them, and
 /// rebuild the others.
-pub(crate) async fn end_run(first: Io, copies: SharedCopies) -> Result<(), NotBegun> {
+pub(crate) async fn end_run(first: Io, copies: SharedCopies) -> Result<(), RunNotBegun> {
     for (id, before) in members(&copies) {
         write(&first, &copies, id, Membership { clean: true, ..before }).await?;
     }
@@ -88,7 +88,12 @@ fn members(copies: &SharedCopies) -> Vec<(Option<CopyId>, Membership)> {
     [(None, copies.membership)].into_iter().chain(others).collect()
 }
 
-async fn write(first: &Io, copies: &SharedCopies, id: Option<CopyId>, membership: Membership) -> Result<(), NotBegun> {
+async fn write(
+    first: &Io,
+    copies: &SharedCopies,
+    id: Option<CopyId>,
+    membership: Membership,
+) -> Result<(), RunNotBegun> {
     let io = id.map_or_else(|| first.clone(), |id| first.on_copy(id));
     let is_store = id.is_some_and(|id| copies.borrow_mut().get_mut(id).is_store);
     let mut writing = pin!(membership::write_to(&io, is_store, membership));
@@ -101,9 +106,9 @@ async fn write(first: &Io, copies: &SharedCopies, id: Option<CopyId>, membership
         _ => writing.as_mut().poll(context),
     });
     written.await.map_err(|error| match (id, error) {
-        (Some(id), StorageError::Full(error) | StorageError::Halt(error)) => NotBegun::Copy(id, error),
-        (None, StorageError::Full(_)) => NotBegun::Full,
-        (None, StorageError::Halt(error)) => NotBegun::First(error),
+        (Some(id), StorageError::Full(error) | StorageError::Halt(error)) => RunNotBegun::Copy(id, error),
+        (None, StorageError::Full(_)) => RunNotBegun::Full,
+        (None, StorageError::Halt(error)) => RunNotBegun::First(error),
     })?;
     let mut copies = copies.borrow_mut();
     match id {

@@ -10,14 +10,14 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// Values of settings by their names. Each is one word.
-pub(crate) type SettingValues = OrderedMap<String, String>;
+pub(crate) type ComparedSettings = OrderedMap<String, String>;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct SettingsFile {
     /// Identifies the directories whose broker wrote the file. A takeover changes the id.
     pub(crate) writer: u64,
     /// The values that are in effect.
-    pub(crate) values: SettingValues,
+    pub(crate) values: ComparedSettings,
     /// The settings whose values are a predecessor's.
     pub(crate) held: OrderedSet<String>,
     /// The differences that the operator has accepted: two values, sorted.

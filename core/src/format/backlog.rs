@@ -9,27 +9,27 @@ use siphasher::sip::SipHasher24;
 
 /// One message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Entry {
+pub struct BacklogEntry {
     /// Its offset.
     pub offset: u64,
     /// Above 0: it is scheduled for this time, in milliseconds since 1970. Below 0: it was scheduled for the negative of that, and
-    /// has become due. 0: it was never scheduled. Or [`Entry::TAKEN`].
+    /// has become due. 0: it was never scheduled. Or [`BacklogEntry::TAKEN`].
     pub due_ms: i64,
     /// The hash of its key. 0: it is not ordered.
     pub key: u64,
 }
 
-impl Entry {
+impl BacklogEntry {
     /// The message is pending, and holds back its key.
     pub const TAKEN: i64 = i64::MIN;
     /// It is due, whatever its headers say. When it becomes pending, its time to be delivered says so instead:
-    /// [`Entry::PROMOTED_AT_MS`].
-    pub(crate) const PROMOTED: i64 = -Entry::PROMOTED_AT_MS;
+    /// [`BacklogEntry::PROMOTED_AT_MS`].
+    pub(crate) const PROMOTED: i64 = -BacklogEntry::PROMOTED_AT_MS;
     pub(crate) const PROMOTED_AT_MS: i64 = 1;
 
-    pub(crate) fn of(offset: u64, message: &Message<'_>, is_ordered: bool) -> Entry {
+    pub(crate) fn of(offset: u64, message: &Message<'_>, is_ordered: bool) -> BacklogEntry {
         let key = message.key.filter(|_| is_ordered).map_or(0, |key| SipHasher24::new().hash(key).max(1));
-        Entry { offset, due_ms: message.due_ms().unwrap_or(0), key }
+        BacklogEntry { offset, due_ms: message.due_ms().unwrap_or(0), key }
     }
 
     pub(crate) fn is_scheduled(&self) -> bool {
@@ -37,7 +37,7 @@ impl Entry {
     }
 
     pub(crate) fn is_taken(&self) -> bool {
-        self.due_ms == Entry::TAKEN
+        self.due_ms == BacklogEntry::TAKEN
     }
 }
 
@@ -50,7 +50,7 @@ const BLOCK_BYTES: u64 = 192;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BacklogIndex {
     /// By an offset that is not above their first one. None is empty.
-    blocks: BTreeMap<u64, Block>,
+    blocks: BTreeMap<u64, BacklogBlock>,
     /// The earliest time of each block that has one.
     times: BTreeSet<(i64, u64)>,
     len: u64,
@@ -58,12 +58,12 @@ pub(crate) struct BacklogIndex {
 }
 
 #[derive(Clone, Debug)]
-struct Block {
-    entries: Vec<Entry>,
+struct BacklogBlock {
+    entries: Vec<BacklogEntry>,
     earliest_ms: Option<i64>,
 }
 
-fn earliest_ms(entries: &[Entry]) -> Option<i64> {
+fn earliest_ms(entries: &[BacklogEntry]) -> Option<i64> {
     entries.iter().filter(|entry| entry.is_scheduled()).map(|entry| entry.due_ms).min()
 }
 
@@ -86,19 +86,19 @@ impl BacklogIndex {
     }
 
     /// The entries from this offset on.
-    pub(crate) fn from(&self, offset: u64) -> impl Iterator<Item = Entry> {
+    pub(crate) fn from(&self, offset: u64) -> impl Iterator<Item = BacklogEntry> {
         let begin = self.blocks.range(..=offset).next_back().map_or(offset, |(begin, _)| *begin);
         let entries = self.blocks.range(begin..).flat_map(|(_, block)| block.entries.iter().copied());
         entries.skip_while(move |entry| entry.offset < offset)
     }
 
-    pub(crate) fn get(&self, offset: u64) -> Option<Entry> {
+    pub(crate) fn get(&self, offset: u64) -> Option<BacklogEntry> {
         let entries = &self.blocks.range(..=offset).next_back()?.1.entries;
         entries.binary_search_by_key(&offset, |entry| entry.offset).ok().map(|at| entries[at])
     }
 
     /// The scheduled entry with the earliest time, and of those with the lowest offset.
-    pub(crate) fn earliest(&self) -> Option<Entry> {
+    pub(crate) fn earliest(&self) -> Option<BacklogEntry> {
         let (time_ms, begin) = self.times.first()?;
         self.blocks[begin].entries.iter().find(|entry| entry.due_ms == *time_ms).copied()
     }
@@ -110,7 +110,7 @@ impl BacklogIndex {
     }
 
     /// Adds an entry, or replaces the one with its offset.
-    pub(crate) fn insert(&mut self, entry: Entry) {
+    pub(crate) fn insert(&mut self, entry: BacklogEntry) {
         (self.len, self.scheduled) = (self.len + 1, self.scheduled + u64::from(entry.is_scheduled()));
         let Some((&begin, block)) = self.blocks.range_mut(..=entry.offset).next_back() else {
             return self.add_block(Vec::from([entry]));
@@ -140,7 +140,7 @@ impl BacklogIndex {
     }
 
     #[inline]
-    pub(crate) fn remove(&mut self, offset: u64) -> Option<Entry> {
+    pub(crate) fn remove(&mut self, offset: u64) -> Option<BacklogEntry> {
         let (&begin, block) = self.blocks.range_mut(..=offset).next_back()?;
         let entry = block.entries.remove(block.entries.binary_search_by_key(&offset, |entry| entry.offset).ok()?);
         (self.len, self.scheduled) = (self.len - 1, self.scheduled - u64::from(entry.is_scheduled()));
@@ -150,7 +150,7 @@ impl BacklogIndex {
         }
         if 4 * block.entries.len() < 3 * block.entries.capacity() {
             let mut entries = self.take_block(begin);
-            let fits = |next: &(&u64, &Block)| entries.len() + next.1.entries.len() <= BLOCK_ENTRIES / 2;
+            let fits = |next: &(&u64, &BacklogBlock)| entries.len() + next.1.entries.len() <= BLOCK_ENTRIES / 2;
             if let Some((&next, _)) = self.blocks.range(begin..).next().filter(fits) {
                 entries.extend(self.take_block(next));
             }
@@ -169,27 +169,27 @@ impl BacklogIndex {
     /// The message becomes pending. Only one with a key keeps its entry.
     pub(crate) fn take(&mut self, offset: u64) {
         match self.get(offset) {
-            Some(entry) if entry.key != 0 => self.insert(Entry { due_ms: Entry::TAKEN, ..entry }),
+            Some(entry) if entry.key != 0 => self.insert(BacklogEntry { due_ms: BacklogEntry::TAKEN, ..entry }),
             _ => drop(self.remove(offset)),
         }
     }
 
-    fn add_block(&mut self, mut entries: Vec<Entry>) {
+    fn add_block(&mut self, mut entries: Vec<BacklogEntry>) {
         let Some(begin) = entries.first().map(|first| first.offset) else { return };
         entries.shrink_to_fit();
         let earliest_ms = earliest_ms(&entries);
         self.times.extend(earliest_ms.map(|time_ms| (time_ms, begin)));
-        self.blocks.insert(begin, Block { entries, earliest_ms });
+        self.blocks.insert(begin, BacklogBlock { entries, earliest_ms });
     }
 
-    fn take_block(&mut self, begin: u64) -> Vec<Entry> {
+    fn take_block(&mut self, begin: u64) -> Vec<BacklogEntry> {
         let mut block = self.blocks.remove(&begin).expect("it was just found");
         retime(&mut self.times, begin, &mut block, None);
         block.entries
     }
 }
 
-fn retime(times: &mut BTreeSet<(i64, u64)>, begin: u64, block: &mut Block, earliest_ms: Option<i64>) {
+fn retime(times: &mut BTreeSet<(i64, u64)>, begin: u64, block: &mut BacklogBlock, earliest_ms: Option<i64>) {
     if block.earliest_ms != earliest_ms {
         core::mem::replace(&mut block.earliest_ms, earliest_ms).inspect(|old| _ = times.remove(&(*old, begin)));
         times.extend(earliest_ms.map(|time_ms| (time_ms, begin)));
@@ -206,14 +206,14 @@ mod tests {
         fn it_is_a_map(full in 0u64..400, steps in prop::collection::vec((0u64..800, prop::option::of(-2i64..50)), 0..900)) {
             let (mut index, mut map) = (BacklogIndex::default(), BTreeMap::new());
             for (offset, due_ms) in (0..full).map(|n| (2 * n, Some(n as i64 % 7))).chain(steps) {
-                match due_ms.map(|due_ms| Entry { offset, due_ms, key: 0 }) {
+                match due_ms.map(|due_ms| BacklogEntry { offset, due_ms, key: 0 }) {
                     Some(entry) => {
                         index.insert(entry);
                         map.insert(offset, entry);
                     }
                     None => prop_assert_eq!(index.remove(offset), map.remove(&offset)),
                 }
-                let scheduled = map.values().copied().filter(Entry::is_scheduled);
+                let scheduled = map.values().copied().filter(BacklogEntry::is_scheduled);
                 prop_assert_eq!(index.earliest(), scheduled.min_by_key(|entry| entry.due_ms));
             }
             prop_assert!(index.from(333).eq(map.range(333..).map(|(_, entry)| *entry)));

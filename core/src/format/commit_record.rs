@@ -12,7 +12,7 @@ pub(crate) const FRAMES_HEAD_BYTES: u64 = 1 + 16 + 4;
 
 /// One part of a record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Entry<'a> {
+pub enum CommitEntry<'a> {
     /// Consecutive frames of a log. Read them with [`frames`].
     Frames {
         /// The id of the log.
@@ -52,7 +52,7 @@ pub(crate) fn encode_ack(out: &mut Vec<u8>, log: &LogId, group: &str, offset: u6
 }
 
 /// The entries of the record in a frame of the commit log. `None`: it is no record that this version can read.
-pub fn parse<'a>(record: &Frame<'a>) -> Option<Vec<Entry<'a>>> {
+pub fn parse<'a>(record: &Frame<'a>) -> Option<Vec<CommitEntry<'a>>> {
     let mut rest = record.payload.get(frame::PREFIX_BYTES..).filter(|_| record.payload[4] == Kind::Message as u8)?;
     let mut entries = Vec::new();
     while let Some(tag) = rest.split_off_first() {
@@ -62,12 +62,12 @@ pub fn parse<'a>(record: &Frame<'a>) -> Option<Vec<Entry<'a>>> {
                 let length = u32::from_be_bytes(take(&mut rest)?) as usize;
                 let bytes = rest.split_off(..length)?;
                 (frames(bytes).map(|frame| frame.size()).sum::<usize>() == length)
-                    .then_some(Entry::Frames { log, bytes })?
+                    .then_some(CommitEntry::Frames { log, bytes })?
             }
             ACK => {
                 let offset = u64::from_be_bytes(take(&mut rest)?);
                 let [length] = take(&mut rest)?;
-                Entry::Ack { log, group: str::from_utf8(rest.split_off(..length as usize)?).ok()?, offset }
+                CommitEntry::Ack { log, group: str::from_utf8(rest.split_off(..length as usize)?).ok()?, offset }
             }
             _ => return None,
         });
@@ -108,8 +108,10 @@ mod tests {
         let first = value.len();
         encode_ack(&mut value, &[2; 16], "billing", 5);
         assert_eq!(value.len() as u64, FRAMES_HEAD_BYTES + bytes.len() as u64 + ack_bytes("billing"));
-        let expected =
-            [Entry::Frames { log: [1; 16], bytes: &bytes }, Entry::Ack { log: [2; 16], group: "billing", offset: 5 }];
+        let expected = [
+            CommitEntry::Frames { log: [1; 16], bytes: &bytes },
+            CommitEntry::Ack { log: [2; 16], group: "billing", offset: 5 },
+        ];
         for length in 1..=value.len() {
             let payload = payload_of(&value[..length]);
             let whole = [first, value.len()].iter().position(|end| *end == length);

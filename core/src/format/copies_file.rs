@@ -5,7 +5,7 @@
 
 use crate::format::features::FrameFeatures;
 use crate::format::frame::LogId;
-use crate::format::topic_file::{FileError, Keys, render_with_features, render_with_relay_log};
+use crate::format::topic_file::{FileError, TomlKeys, render_with_features, render_with_relay_log};
 use alloc::format;
 use alloc::string::String;
 
@@ -112,7 +112,7 @@ impl Membership {
     /// # Errors
     /// As [`TopicToml::parse`](crate::format::topic_file::TopicToml::parse).
     pub fn parse(file: &[u8]) -> Result<Membership, FileError> {
-        let keys = Keys::read_with_features(file, &KEYS)?;
+        let keys = TomlKeys::read_with_features(file, &KEYS)?;
         let number = |name| {
             u64::try_from(keys.integer(name)?)
                 .map_err(|_| FileError::Damaged(format!("{name} is no number of this kind")))

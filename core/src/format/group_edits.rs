@@ -56,18 +56,22 @@ impl Edits {
 }
 
 /// One edit that was read.
-pub(super) struct Edit {
+pub(super) struct GroupEdit {
     pub(super) field: usize,
     removed: Range<usize>,
     bytes: Vec<u8>,
 }
 
-impl Edit {
-    pub(super) fn parse(word: &str) -> Option<Edit> {
+impl GroupEdit {
+    pub(super) fn parse(word: &str) -> Option<GroupEdit> {
         let mut parts = word.splitn(4, ':');
         let mut number = || parts.next()?.parse::<usize>().ok();
         let (field, at, count) = (number()?, number()?, number()?);
-        Some(Edit { field, removed: at..at.checked_add(count)?, bytes: percent::decode(parts.next()?.as_bytes())? })
+        Some(GroupEdit {
+            field,
+            removed: at..at.checked_add(count)?,
+            bytes: percent::decode(parts.next()?.as_bytes())?,
+        })
     }
 
     /// `None`: it was made for other bytes.
@@ -91,7 +95,7 @@ mod tests {
             }
             let mut bytes = Bytes::from(versions[0].clone());
             for word in str::from_utf8(edits.as_bytes()).unwrap().split_whitespace() {
-                bytes = Edit::parse(word).unwrap().apply(&bytes).unwrap();
+                bytes = GroupEdit::parse(word).unwrap().apply(&bytes).unwrap();
             }
             prop_assert_eq!(&bytes[..], &versions.last().unwrap()[..]);
         }

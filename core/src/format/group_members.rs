@@ -17,7 +17,7 @@
 //! has only the topics and members that differ. `edit` has [small changes](super::group_edits) to members, by their
 //! positions in the order of the ids after that change. A text with any other line counts as a group without members.
 
-use super::group_edits::{Edit, Edits};
+use super::group_edits::{Edits, GroupEdit};
 use super::group_parts::{Text, bytes, push_line, text};
 use crate::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
@@ -121,7 +121,7 @@ pub(crate) struct GenerationParser {
     members: OrderedMap<String, StoredMember>,
     last_id: String,
     /// Those of the last change, by the positions of their members.
-    edits: OrderedMap<usize, Rc<[Edit]>>,
+    edits: OrderedMap<usize, Rc<[GroupEdit]>>,
 }
 
 impl GenerationParser {
@@ -148,7 +148,7 @@ impl GenerationParser {
             }
             ["no-topic", name] => drop(self.stored.topics.remove(name)),
             ["edit", positions, ref edits @ ..] => {
-                let edits: Rc<[Edit]> = edits.iter().map(|word| Edit::parse(word)).collect::<Option<_>>()?;
+                let edits: Rc<[GroupEdit]> = edits.iter().map(|word| GroupEdit::parse(word)).collect::<Option<_>>()?;
                 for run in positions.split(',') {
                     let (first, last) = run.split_once('-').unwrap_or((run, run));
                     let (first, last): (usize, usize) = (first.parse().ok()?, last.parse().ok()?);

@@ -14,7 +14,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-/// As the time of an [`Operation::Abort`]: the last delivery does not count. An earlier release counts it all the same,
+/// As the time of an [`JournalOperation::Abort`]: the last delivery does not count. An earlier release counts it all the same,
 /// and takes this for a time long ago, or for a lease of no length.
 pub const NOT_BEGUN: i64 = i64::MIN;
 
@@ -80,7 +80,7 @@ pub struct PendingMessage {
     /// Negative: it is a [`KeptLease`].
     pub due_ms: i64,
     /// How long `due_ms` was ahead when it was recorded, in milliseconds. This follows from the timestamp of the frame,
-    /// so it is 0 in an [`Operation`].
+    /// so it is 0 in an [`JournalOperation`].
     pub delay_ms: u64,
     /// Set if the message must become a dead letter.
     pub dying: Option<PendingDeadLetter>,
@@ -88,7 +88,7 @@ pub struct PendingMessage {
 
 /// The content of one frame of a journal.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Operation {
+pub enum JournalOperation {
     /// These messages were delivered once more.
     Reserve(Vec<OffsetRun>),
     /// These messages were confirmed, or are no longer in the log.
@@ -199,18 +199,20 @@ fn encode_state<'a>(
     out
 }
 
-impl Operation {
+impl JournalOperation {
     /// Parses the content of a frame. `None` if it is no operation.
-    pub fn parse(operation: &[u8]) -> Option<Operation> {
+    pub fn parse(operation: &[u8]) -> Option<JournalOperation> {
         let (kind, mut rest) = operation.split_first()?;
         let operation = match *kind {
-            RESERVE => Operation::Reserve(all_runs(&mut rest)?),
-            CONFIRM => Operation::Confirm(all_runs(&mut rest)?),
-            ABORT => Operation::Abort {
+            RESERVE => JournalOperation::Reserve(all_runs(&mut rest)?),
+            CONFIRM => JournalOperation::Confirm(all_runs(&mut rest)?),
+            ABORT => JournalOperation::Abort {
                 offset: u64::from_be_bytes(take(&mut rest)?),
                 due_ms: i64::from_be_bytes(take(&mut rest)?),
             },
-            DYING => Operation::Dying { offset: u64::from_be_bytes(take(&mut rest)?), dying: dying(&mut rest)?? },
+            DYING => {
+                JournalOperation::Dying { offset: u64::from_be_bytes(take(&mut rest)?), dying: dying(&mut rest)?? }
+            }
             CHECKPOINT => {
                 let next = u64::from_be_bytes(take(&mut rest)?);
                 let sequence = u32::from_be_bytes(take(&mut rest)?);
@@ -229,21 +231,21 @@ impl Operation {
                     }
                     pending.push((offset, kept));
                 }
-                Operation::Checkpoint { next, sequence, pending }
+                JournalOperation::Checkpoint { next, sequence, pending }
             }
             _ => return None,
         };
         rest.is_empty().then_some(operation)
     }
 
-    /// The bytes that [`Operation::parse`] reads.
+    /// The bytes that [`JournalOperation::parse`] reads.
     pub fn encode(&self) -> Vec<u8> {
         match self {
-            Operation::Reserve(runs) => encode_reserve(runs),
-            Operation::Confirm(runs) => encode_confirm(runs),
-            Operation::Abort { offset, due_ms } => encode_abort(*offset, *due_ms),
-            Operation::Dying { offset, dying } => encode_dying(*offset, *dying),
-            Operation::Checkpoint { next, sequence, pending } => {
+            JournalOperation::Reserve(runs) => encode_reserve(runs),
+            JournalOperation::Confirm(runs) => encode_confirm(runs),
+            JournalOperation::Abort { offset, due_ms } => encode_abort(*offset, *due_ms),
+            JournalOperation::Dying { offset, dying } => encode_dying(*offset, *dying),
+            JournalOperation::Checkpoint { next, sequence, pending } => {
                 encode_state(*next, *sequence, pending.iter().map(|(offset, kept)| (offset, kept)))
             }
         }
@@ -254,13 +256,13 @@ impl JournalState {
     /// Applies the content of one frame, which was recorded at `recorded_ms` (wall clock). `None` if it is no
     /// operation, or one that no broker writes at this place.
     pub fn apply(&mut self, operation: &[u8], recorded_ms: i64) -> Option<()> {
-        self.apply_parsed(Operation::parse(operation)?, recorded_ms)
+        self.apply_parsed(JournalOperation::parse(operation)?, recorded_ms)
     }
 
-    pub(super) fn apply_parsed(&mut self, operation: Operation, recorded_ms: i64) -> Option<()> {
+    pub(super) fn apply_parsed(&mut self, operation: JournalOperation, recorded_ms: i64) -> Option<()> {
         let delay_ms = |due_ms: i64| u64::try_from(due_ms.saturating_sub(recorded_ms)).unwrap_or(0);
         match operation {
-            Operation::Reserve(runs) => {
+            JournalOperation::Reserve(runs) => {
                 let due_ms = KeptLease::of_reservation(&runs).map_or(0, KeptLease::as_due_ms);
                 for offset in runs.into_iter().flat_map(range) {
                     self.reach(offset + 1)?;
@@ -270,7 +272,7 @@ impl JournalState {
                     }
                 }
             }
-            Operation::Confirm(runs) => {
+            JournalOperation::Confirm(runs) => {
                 for run in runs.into_iter().map(range) {
                     self.reach(run.start)?;
                     // Don't go through the messages one by one: after a removal there can be very many.
@@ -278,23 +280,23 @@ impl JournalState {
                     self.pending.extract_if(run, |_, _| true).for_each(drop);
                 }
             }
-            Operation::Abort { offset, due_ms: NOT_BEGUN } => {
+            JournalOperation::Abort { offset, due_ms: NOT_BEGUN } => {
                 if let Some(kept) = self.pending.get_mut(&offset) {
                     kept.deliveries = kept.deliveries.saturating_sub(1);
                 }
             }
-            Operation::Abort { offset, due_ms } => {
+            JournalOperation::Abort { offset, due_ms } => {
                 if let Some(kept) = self.pending.get_mut(&offset) {
                     (kept.due_ms, kept.delay_ms) = (due_ms, delay_ms(due_ms));
                 }
             }
-            Operation::Dying { offset, dying } => {
+            JournalOperation::Dying { offset, dying } => {
                 self.sequence = self.sequence.max(dying.sequence.saturating_add(1));
                 if let Some(kept) = self.pending.get_mut(&offset) {
                     kept.dying = Some(dying);
                 }
             }
-            Operation::Checkpoint { next, sequence, pending } => {
+            JournalOperation::Checkpoint { next, sequence, pending } => {
                 let dated = |(offset, kept): (u64, PendingMessage)| {
                     (offset, PendingMessage { delay_ms: delay_ms(kept.due_ms), ..kept })
                 };

@@ -21,7 +21,7 @@ impl<'a> Record<'a> {
     /// Takes a record off the front. `None` if it is malformed, or a message can't have its headers.
     #[inline(always)]
     pub(crate) fn take(records: &mut &'a [u8]) -> Option<Record<'a>> {
-        let mut fields = Fields { rest: records, is_canonical: true };
+        let mut fields = RecordFields { rest: records, is_canonical: true };
         let record = fields.sized()??;
         *records = core::mem::replace(&mut fields.rest, record);
         let attributes = *fields.rest.split_off_first()?;
@@ -40,17 +40,17 @@ impl<'a> Record<'a> {
     /// Each name, with its value unless that is null.
     #[inline]
     pub(crate) fn headers(&self) -> impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)> + use<'a> {
-        let mut fields = Fields { rest: self.headers, is_canonical: true };
+        let mut fields = RecordFields { rest: self.headers, is_canonical: true };
         (0..self.header_count).map_while(move |_| fields.header())
     }
 }
 
-struct Fields<'a> {
+struct RecordFields<'a> {
     rest: &'a [u8],
     is_canonical: bool,
 }
 
-impl<'a> Fields<'a> {
+impl<'a> RecordFields<'a> {
     #[inline(always)]
     fn signed(&mut self) -> Option<i64> {
         let (zigzag, rest) = match *self.rest {

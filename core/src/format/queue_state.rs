@@ -2,7 +2,7 @@
 //! deliveries have failed. The last two don't fit into a checkpoint. So pages with them follow each checkpoint, between other
 //! operations, and the older segments stay until the last page is forced. docs/file-format.md describes the bytes.
 
-use super::backlog::{BacklogIndex, Entry};
+use super::backlog::{BacklogEntry, BacklogIndex};
 use super::cancellations::{self, Cancellations};
 use super::journal::{self, JournalState, OffsetRun};
 use crate::ordered::OrderedMap;
@@ -20,7 +20,7 @@ pub(crate) const ENTRY_BYTES: u64 = 24;
 /// The most entries of a page. It has a 64th as many errors.
 pub(crate) const PAGE_ENTRIES: u64 = 4096;
 
-/// The content of a frame that is no [`journal::Operation`].
+/// The content of a frame that is no [`journal::JournalOperation`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Extension<'a> {
     /// A checkpoint that leaves the backlog as it is. Any other one empties it.
@@ -35,7 +35,7 @@ pub enum Extension<'a> {
         /// For a page: it has all that there are with these offsets. Otherwise empty.
         page: Range<u64>,
         /// In the order of their offsets. A message that was pending is no longer, unless its entry says so.
-        entries: Vec<Entry>,
+        entries: Vec<BacklogEntry>,
         /// Why the last delivery of these pending messages has failed.
         errors: Vec<(u64, &'a str)>,
     },
@@ -71,7 +71,7 @@ impl<'a> Extension<'a> {
                 let (page, mut entries, mut errors) = (number(&mut rest)?..number(&mut rest)?, Vec::new(), Vec::new());
                 for _ in 0..u32::from_be_bytes(journal::take(&mut rest)?) {
                     let (offset, due_ms, key) = (number(&mut rest)?, number(&mut rest)? as i64, number(&mut rest)?);
-                    entries.push(Entry { offset, due_ms, key });
+                    entries.push(BacklogEntry { offset, due_ms, key });
                 }
                 while !rest.is_empty() {
                     let (offset, length) = (number(&mut rest)?, u16::from_be_bytes(journal::take(&mut rest)?));
@@ -100,7 +100,7 @@ impl<'a> Extension<'a> {
                 out.push(NOTES);
                 out.extend([page.start, page.end].map(u64::to_be_bytes).as_flattened());
                 out.extend((entries.len() as u32).to_be_bytes());
-                for Entry { offset, due_ms, key } in entries {
+                for BacklogEntry { offset, due_ms, key } in entries {
                     out.extend([*offset, *due_ms as u64, *key].map(u64::to_be_bytes).as_flattened());
                 }
                 for (offset, text) in errors {
@@ -178,8 +178,8 @@ impl QueueState {
 
     /// Whether a job that was made due before its time waits for its first delivery.
     pub(crate) fn has_promoted_jobs(&self) -> bool {
-        self.backlog.from(0).any(|entry| entry.due_ms == Entry::PROMOTED)
-            || self.replayed.pending.values().any(|kept| kept.due_ms == Entry::PROMOTED_AT_MS)
+        self.backlog.from(0).any(|entry| entry.due_ms == BacklogEntry::PROMOTED)
+            || self.replayed.pending.values().any(|kept| kept.due_ms == BacklogEntry::PROMOTED_AT_MS)
     }
 
     /// All messages below this offset were durable in the topic.
@@ -191,8 +191,8 @@ impl QueueState {
     pub(crate) fn apply(&mut self, operation: &[u8], recorded_ms: i64) -> Option<()> {
         match Extension::parse(operation) {
             Some(Extension::Continued { first, checkpoint }) => {
-                let parsed = journal::Operation::parse(checkpoint)?;
-                matches!(parsed, journal::Operation::Checkpoint { .. }).then_some(())?;
+                let parsed = journal::JournalOperation::parse(checkpoint)?;
+                matches!(parsed, journal::JournalOperation::Checkpoint { .. }).then_some(())?;
                 let before = core::mem::take(&mut self.replayed.pending);
                 self.replayed.apply_parsed(parsed, recorded_ms)?;
                 // A full disk can have cost the records of these changes.
@@ -219,8 +219,8 @@ impl QueueState {
                     self.replayed.reach(offset + 1)?;
                     (self.replayed.pending.len() as u64 <= journal::PENDING_CEILING).then_some(())?;
                     let kept = self.replayed.pending.entry(offset).or_default();
-                    if self.backlog.get(offset).is_some_and(|entry| entry.due_ms == Entry::PROMOTED) {
-                        kept.due_ms = Entry::PROMOTED_AT_MS;
+                    if self.backlog.get(offset).is_some_and(|entry| entry.due_ms == BacklogEntry::PROMOTED) {
+                        kept.due_ms = BacklogEntry::PROMOTED_AT_MS;
                     }
                     self.backlog.take(offset);
                 }
@@ -229,9 +229,9 @@ impl QueueState {
                 self.cancellations = Cancellations::from_list(ranges, forgotten_below);
             }
             None => {
-                let parsed = journal::Operation::parse(operation)?;
+                let parsed = journal::JournalOperation::parse(operation)?;
                 match &parsed {
-                    journal::Operation::Confirm(runs) => {
+                    journal::JournalOperation::Confirm(runs) => {
                         for run in runs.iter().copied().map(journal::range) {
                             self.errors.remove_range(run.clone());
                             if runs.last() == Some(&cancellations::MARK) {
@@ -243,7 +243,7 @@ impl QueueState {
                             self.backlog.remove_all(run);
                         }
                     }
-                    journal::Operation::Checkpoint { pending, .. } => {
+                    journal::JournalOperation::Checkpoint { pending, .. } => {
                         (self.backlog, self.unrepeated) = (BacklogIndex::default(), None);
                         self.errors.retain(|offset, _| pending.binary_search_by_key(offset, |(at, _)| *at).is_ok());
                     }
@@ -255,7 +255,7 @@ impl QueueState {
         Some(())
     }
 
-    fn note(&mut self, mut entry: Entry) -> Option<()> {
+    fn note(&mut self, mut entry: BacklogEntry) -> Option<()> {
         self.replayed.reach(entry.offset)?;
         self.replayed.next = self.replayed.next.max(entry.offset.checked_add(1)?);
         if !entry.is_taken() {
@@ -303,7 +303,7 @@ mod tests {
     /// Every even offset below 20,000 is scheduled, and every odd one is done.
     fn journal_with_pages() -> Vec<Vec<u8>> {
         let mut state = QueueState::at(20_000);
-        (0..10_000).for_each(|n| state.backlog.insert(Entry { offset: 2 * n, due_ms: 99, key: 0 }));
+        (0..10_000).for_each(|n| state.backlog.insert(BacklogEntry { offset: 2 * n, due_ms: 99, key: 0 }));
         state.rewrite()
     }
 
@@ -321,7 +321,7 @@ mod tests {
 
     #[test]
     fn a_checkpoint_makes_up_for_records_that_a_full_disk_has_cost() {
-        let entries = (0..3).map(|offset| Entry { offset, due_ms: 0, key: 7 + offset }).collect();
+        let entries = (0..3).map(|offset| BacklogEntry { offset, due_ms: 0, key: 7 + offset }).collect();
         let before = [
             Extension::Notes { page: 0..0, entries, errors: Vec::new() }.encode(),
             Extension::Take(Vec::from([(0, 1)])).encode(),

@@ -75,7 +75,7 @@ impl RecordBatch<'_> {
             self.head.gaps.encode(out);
         }
         out.put_u32(self.head.count);
-        let mut at = Position { rest: &records, offset_delta: 0, in_gaps: 0 };
+        let mut at = UnpackPosition { rest: &records, offset_delta: 0, in_gaps: 0 };
         while !at.rest.is_empty() && out.len() < end {
             let before = out.len();
             at = self.convert_step(at, out)?;
@@ -87,8 +87,8 @@ impl RecordBatch<'_> {
     }
 
     /// Appends messages for the next records.
-    fn convert_step<'r>(&self, at: Position<'r>, out: &mut Vec<u8>) -> Option<Position<'r>> {
-        let Position { mut rest, mut offset_delta, mut in_gaps } = at;
+    fn convert_step<'r>(&self, at: UnpackPosition<'r>, out: &mut Vec<u8>) -> Option<UnpackPosition<'r>> {
+        let UnpackPosition { mut rest, mut offset_delta, mut in_gaps } = at;
         let step_end = out.len() + STEP_BYTES;
         let mut producer = self.head.id().filter(|_| offset_delta == 0);
         while !rest.is_empty() && out.len() < step_end {
@@ -102,12 +102,12 @@ impl RecordBatch<'_> {
             message::put_record(out, &record, producer.take(), self.head.sent_ms(&record));
             offset_delta += 1;
         }
-        Some(Position { rest, offset_delta, in_gaps })
+        Some(UnpackPosition { rest, offset_delta, in_gaps })
     }
 }
 
 /// How far the records of a batch are converted.
-struct Position<'a> {
+struct UnpackPosition<'a> {
     rest: &'a [u8],
     /// That of the next record, unless a gap comes first.
     offset_delta: u32,

@@ -23,7 +23,7 @@ pub(crate) fn take_in(fingerprint: u64, (offset, position, timestamp_ms): (u64, 
 
 /// An entry of the index: one frame of the segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct SidecarEntry {
     /// The offset of the frame at `position`.
     pub offset: u64,
     /// Where that frame begins, in bytes from the beginning of the segment.
@@ -32,10 +32,10 @@ pub struct Entry {
     pub time_before_ms: i64,
 }
 
-impl Entry {
+impl SidecarEntry {
     /// The entry for the first frame of the segment at `base`.
-    pub fn first(base: u64) -> Entry {
-        Entry { offset: base, position: 0, time_before_ms: i64::MIN }
+    pub fn first(base: u64) -> SidecarEntry {
+        SidecarEntry { offset: base, position: 0, time_before_ms: i64::MIN }
     }
 }
 
@@ -63,7 +63,7 @@ pub struct Sidecar {
     /// The [`fingerprint()`] of all frames of the segment.
     pub fingerprint: u64,
     /// In order. The first entry is the first frame of the segment.
-    pub entries: Vec<Entry>,
+    pub entries: Vec<SidecarEntry>,
 }
 
 /// Encodes a sidecar.
@@ -96,7 +96,7 @@ pub fn decode(bytes: &[u8]) -> Option<Sidecar> {
     if count == 0 || count > ENTRIES_MAX || entries.len() != count * ENTRY_BYTES {
         return None;
     }
-    let entries = entries.as_chunks::<ENTRY_BYTES>().0.iter().map(|bytes| Entry {
+    let entries = entries.as_chunks::<ENTRY_BYTES>().0.iter().map(|bytes| SidecarEntry {
         offset: u64_at(bytes, 0),
         position: u64_at(bytes, 8),
         time_before_ms: u64_at(bytes, 16) as i64,
@@ -108,12 +108,12 @@ pub fn decode(bytes: &[u8]) -> Option<Sidecar> {
         fingerprint: u64_at(head, 36),
         entries: entries.collect(),
     };
-    let goes_on = |pair: &[Entry]| {
+    let goes_on = |pair: &[SidecarEntry]| {
         pair[0].offset < pair[1].offset
             && pair[0].position < pair[1].position
             && pair[0].time_before_ms <= pair[1].time_before_ms
     };
-    let consistent = sidecar.entries[0] == Entry::first(sidecar.base) && sidecar.entries.windows(2).all(goes_on);
+    let consistent = sidecar.entries[0] == SidecarEntry::first(sidecar.base) && sidecar.entries.windows(2).all(goes_on);
     consistent.then_some(sidecar)
 }
 
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     fn sidecar(base: u64) -> Sidecar {
-        let entries = (0..5).map(|n| Entry {
+        let entries = (0..5).map(|n| SidecarEntry {
             offset: base + 10 * n,
             position: 700 * n,
             time_before_ms: if n == 0 { i64::MIN } else { 1000 + n as i64 / 2 },

@@ -243,7 +243,7 @@ impl TopicToml {
     /// The format is unknown, or the file is damaged: it is empty or no TOML, a key is missing, unknown or of the wrong
     /// type, a value is out of range, or the checksum is wrong.
     pub fn parse(file: &[u8]) -> Result<TopicToml, FileError> {
-        let keys = Keys::parse(file)?;
+        let keys = TomlKeys::parse(file)?;
         let of_topic = SETTINGS.iter().filter_map(|row| keys.key_for(row));
         let of_queue = QUEUE_SETTINGS.iter().filter_map(|row| keys.key_for(row));
         let setting_keys: Vec<String> = of_topic.chain(of_queue).map(String::from).collect();
@@ -416,7 +416,7 @@ pub(crate) fn has_staged_heal(file: &[u8]) -> bool {
 }
 
 fn names(file: &[u8], feature: &str) -> bool {
-    Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).is_ok_and(|features| features.contains(feature))
+    TomlKeys::parse(file).and_then(|keys| keys.groups(FEATURES)).is_ok_and(|features| features.contains(feature))
 }
 
 /// The features of directories and of their files that this version knows, beside those of settings.
@@ -426,7 +426,7 @@ pub(crate) fn known_features() -> impl Iterator<Item = &'static str> {
 
 /// Says what this version lacks for a `plimsoll.toml` or `copies.toml` of an unknown format.
 pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
-    let features = Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).unwrap_or_default();
+    let features = TomlKeys::parse(file).and_then(|keys| keys.groups(FEATURES)).unwrap_or_default();
     let is_known = |name: &str| {
         WHILE_STAGED.contains(&name) || FrameFeatures::all_names().contains(&name) || name == RELAY_LOG_FEATURE
     };
@@ -444,11 +444,11 @@ pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
 /// # Errors
 /// As [`TopicToml::parse`].
 pub fn check_data_format(file: &[u8]) -> Result<(), FileError> {
-    let keys = Keys::parse(file)?;
+    let keys = TomlKeys::parse(file)?;
     if names(file, STAGED_HEAL) && keys.integer("format")? == FORMAT_WITH_FEATURES {
         return keys.with_features(file, &[], &WHILE_STAGED, &FrameFeatures::all_names()).map(|_| ());
     }
-    Keys::read_with_features(file, &[]).map(|_| ())
+    TomlKeys::read_with_features(file, &[]).map(|_| ())
 }
 
 /// Whether this is none of the known names, but differs from one in at most two bytes.
@@ -458,11 +458,11 @@ fn is_garbled(name: &str, known: &[&str]) -> bool {
 }
 
 /// The keys of a file whose format is known.
-pub(super) struct Keys<'a>(DeTable<'a>);
+pub(super) struct TomlKeys<'a>(DeTable<'a>);
 
-impl<'a> Keys<'a> {
+impl<'a> TomlKeys<'a> {
     /// Checks a file that [`render_with_checksum`] has written.
-    fn of_first_format(self, file: &[u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
+    fn of_first_format(self, file: &[u8], known: &[&str]) -> Result<TomlKeys<'a>, FileError> {
         self.check_first_format(file)?;
         let keys = self.only(&[known, &[CHECKSUM]].concat())?;
         keys.check_sum(file)?;
@@ -470,8 +470,8 @@ impl<'a> Keys<'a> {
     }
 
     /// Reads a file of format 1, or one that [`render_with_features`] has written.
-    pub(super) fn read_with_features(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
-        let keys = Keys::parse(file)?;
+    pub(super) fn read_with_features(file: &'a [u8], known: &[&str]) -> Result<TomlKeys<'a>, FileError> {
+        let keys = TomlKeys::parse(file)?;
         if keys.integer("format")? != FORMAT_WITH_FEATURES || !(keys.has(FEATURES) || keys.has(CHECKSUM)) {
             return keys.of_first_format(file, known);
         }
@@ -489,7 +489,7 @@ impl<'a> Keys<'a> {
         keys: &[&str],
         known: &[&str],
         optional: &[&str],
-    ) -> Result<Keys<'a>, FileError> {
+    ) -> Result<TomlKeys<'a>, FileError> {
         let (mut features, checked) = (self.groups(FEATURES)?, self.check_sum(file));
         // The checksum is also missing if damage has hit its key.
         if !self.has(CHECKSUM)
@@ -509,14 +509,14 @@ impl<'a> Keys<'a> {
         self.only(&[keys, &[CHECKSUM, FEATURES]].concat())
     }
 
-    fn parse(file: &'a [u8]) -> Result<Keys<'a>, FileError> {
+    fn parse(file: &'a [u8]) -> Result<TomlKeys<'a>, FileError> {
         let text = str::from_utf8(file).map_err(|error| damaged(format!("byte {} is no text", error.valid_up_to())))?;
         let table = DeTable::parse(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or(text);
             let line = 1 + before.bytes().filter(|&byte| byte == b'\n').count();
             damaged(format!("line {line}: {}", error.message()))
         })?;
-        Ok(Keys(table.into_inner()))
+        Ok(TomlKeys(table.into_inner()))
     }
 
     /// Call this before the keys are checked: another version may have other keys.
@@ -536,7 +536,7 @@ impl<'a> Keys<'a> {
         }
     }
 
-    fn only(self, known: &[&str]) -> Result<Keys<'a>, FileError> {
+    fn only(self, known: &[&str]) -> Result<TomlKeys<'a>, FileError> {
         for name in self.0.keys() {
             let name: &str = name.get_ref();
             if name != "format" && !known.contains(&name) {

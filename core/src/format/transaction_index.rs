@@ -55,7 +55,7 @@ pub struct TransactionIndex {
 
 /// What is needed to get an earlier state of an index back.
 #[derive(Debug, Default)]
-pub(crate) struct Checkpoint {
+pub(crate) struct IndexCheckpoint {
     /// Aborts are left out: they can be many, and the index still has them.
     index: TransactionIndex,
 }
@@ -262,13 +262,13 @@ impl TransactionIndex {
         self.hidden.forget_below(start);
     }
 
-    pub(crate) fn checkpoint(&self) -> Checkpoint {
+    pub(crate) fn checkpoint(&self) -> IndexCheckpoint {
         let (open, hidden) = (self.open.clone(), self.hidden.clone());
-        Checkpoint { index: TransactionIndex { open, hidden, aborted: BTreeMap::new(), ..*self } }
+        IndexCheckpoint { index: TransactionIndex { open, hidden, aborted: BTreeMap::new(), ..*self } }
     }
 
     /// The index as it was at one of its checkpoints, without what was forgotten since.
-    pub(crate) fn at(&self, checkpoint: &Checkpoint) -> TransactionIndex {
+    pub(crate) fn at(&self, checkpoint: &IndexCheckpoint) -> TransactionIndex {
         let mut earlier = checkpoint.index.clone();
         let aborted = self.aborted.iter().filter(|(_, marker_offset)| **marker_offset < checkpoint.index.end);
         earlier.aborted = aborted.map(|(key, marker_offset)| (*key, *marker_offset)).collect();

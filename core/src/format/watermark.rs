@@ -34,7 +34,7 @@ const FLAG_CLEAN: u8 = 0x01;
 
 /// The content of a slot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Slot {
+pub struct WatermarkSlot {
     /// The id of the log that the file belongs to.
     pub log_id: LogId,
     /// Grows with every write of a slot. The slot with the higher sequence is the current one.
@@ -49,7 +49,7 @@ pub struct Slot {
 }
 
 /// Encodes a slot.
-pub fn encode(slot: &Slot) -> [u8; SLOT_BYTES] {
+pub fn encode(slot: &WatermarkSlot) -> [u8; SLOT_BYTES] {
     let mut out = Vec::with_capacity(SLOT_BYTES);
     out.extend_from_slice(&MAGIC);
     out.extend_from_slice(&slot.log_id);
@@ -62,7 +62,7 @@ pub fn encode(slot: &Slot) -> [u8; SLOT_BYTES] {
 }
 
 /// Decodes the slot at the beginning of `bytes`. `None` if it is short, torn, something else, or has an unknown flag.
-pub fn decode(bytes: &[u8]) -> Option<Slot> {
+pub fn decode(bytes: &[u8]) -> Option<WatermarkSlot> {
     let bytes: &[u8; SLOT_BYTES] = bytes.first_chunk()?;
     let (covered, checksum) = bytes.split_at(CHECKSUM_AT);
     let flags = covered[CHECKSUM_AT - 1];
@@ -70,7 +70,7 @@ pub fn decode(bytes: &[u8]) -> Option<Slot> {
         return None;
     }
     let u64_at = |at: usize| u64::from_be_bytes(array::from_fn(|i| covered[at + i]));
-    Some(Slot {
+    Some(WatermarkSlot {
         log_id: array::from_fn(|i| covered[4 + i]),
         sequence: u64_at(20),
         start: u64_at(28),
@@ -80,7 +80,7 @@ pub fn decode(bytes: &[u8]) -> Option<Slot> {
 }
 
 /// Encodes a new file, with both slots valid.
-pub fn new_file(slot: &Slot) -> Vec<u8> {
+pub fn new_file(slot: &WatermarkSlot) -> Vec<u8> {
     let mut file = vec![0; FILE_BYTES];
     for position in [RUNNING_POSITION, ANCHORED_POSITION] {
         file[position as usize..][..SLOT_BYTES].copy_from_slice(&encode(slot));
@@ -92,9 +92,9 @@ pub fn new_file(slot: &Slot) -> Vec<u8> {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Watermark {
     /// The running slot, if it is valid.
-    pub running: Option<Slot>,
+    pub running: Option<WatermarkSlot>,
     /// The anchored slot, if it is valid.
-    pub anchored: Option<Slot>,
+    pub anchored: Option<WatermarkSlot>,
 }
 
 impl Watermark {
@@ -122,7 +122,7 @@ impl Watermark {
     /// that this force has succeeded. Earlier versions wrote the mark to the anchored slot, too, where it proves nothing.
     pub fn is_marked_clean(&self) -> bool {
         let Watermark { running: Some(running), anchored: Some(anchored) } = self else { return false };
-        let values = |slot: &Slot| (slot.log_id, slot.start, slot.durable);
+        let values = |slot: &WatermarkSlot| (slot.log_id, slot.start, slot.durable);
         running.clean && running.sequence > anchored.sequence && values(running) == values(anchored)
     }
 
@@ -141,7 +141,7 @@ impl Watermark {
     }
 
     /// The current slot: the valid one with the higher sequence, or the running one if the sequences are equal.
-    pub fn current(&self) -> Option<Slot> {
+    pub fn current(&self) -> Option<WatermarkSlot> {
         match (self.running, self.anchored) {
             (Some(running), Some(anchored)) if anchored.sequence > running.sequence => Some(anchored),
             (running, anchored) => running.or(anchored),
@@ -154,10 +154,11 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    const SLOT: Slot = Slot { log_id: *b"0123456789abcdef", sequence: 7, start: 0x0102, durable: 0x0304, clean: true };
+    const SLOT: WatermarkSlot =
+        WatermarkSlot { log_id: *b"0123456789abcdef", sequence: 7, start: 0x0102, durable: 0x0304, clean: true };
 
-    fn some_slot() -> impl Strategy<Value = Slot> {
-        any::<(LogId, u64, u64, u64, bool)>().prop_map(|(log_id, sequence, start, durable, clean)| Slot {
+    fn some_slot() -> impl Strategy<Value = WatermarkSlot> {
+        any::<(LogId, u64, u64, u64, bool)>().prop_map(|(log_id, sequence, start, durable, clean)| WatermarkSlot {
             log_id,
             sequence,
             start,
@@ -198,7 +199,7 @@ mod tests {
 
     #[test]
     fn the_higher_valid_sequence_counts() {
-        let slot = |sequence, durable| Some(Slot { sequence, durable, ..SLOT });
+        let slot = |sequence, durable| Some(WatermarkSlot { sequence, durable, ..SLOT });
         let current = |running, anchored| Watermark { running, anchored }.current();
         assert_eq!(current(slot(2, 10), slot(1, 9)), slot(2, 10));
         assert_eq!(current(slot(1, 9), slot(2, 10)), slot(2, 10));

@@ -17,8 +17,8 @@ use core::marker::PhantomData;
 /// The most memory of all computations together. It keeps a few threads busy.
 const MEMORY_BYTES_MAX: u64 = 32 << 20;
 
-type Output = Box<dyn Any + Send + Sync>;
-type Function = Box<dyn FnOnce() -> Output + Send + Sync>;
+type ComputeOutput = Box<dyn Any + Send + Sync>;
+type Function = Box<dyn FnOnce() -> ComputeOutput + Send + Sync>;
 
 /// Work for any thread.
 pub struct Computation {
@@ -41,7 +41,7 @@ impl Computation {
 /// The result of a [`Computation`].
 pub struct Computed {
     id: EffectId,
-    output: Output,
+    output: ComputeOutput,
 }
 
 /// Which computations can be handed off now. The default is none.
@@ -64,33 +64,33 @@ impl ComputeRoom {
 pub(crate) struct Prepared {
     function: Function,
     memory_bytes: u64,
-    slot: Rc<Slot>,
+    slot: Rc<OutputSlot>,
 }
 
 /// Where the result of a [`Prepared`] function will be.
-pub(crate) struct Promised<T> {
-    slot: Rc<Slot>,
+pub(crate) struct PendingOutput<T> {
+    slot: Rc<OutputSlot>,
     output: PhantomData<T>,
 }
 
 /// The memory counts until the thread has ended, and the result is taken or nobody wants it any more.
 #[derive(Default)]
-struct Slot {
-    output: Cell<Option<Output>>,
+struct OutputSlot {
+    output: Cell<Option<ComputeOutput>>,
     memory: RefCell<[Reservation; 2]>,
 }
 
 pub(crate) fn prepare<T: Send + Sync + 'static>(
     memory_bytes: usize,
     function: impl FnOnce() -> T + Send + Sync + 'static,
-) -> (Prepared, Promised<T>) {
-    let slot = Rc::new(Slot::default());
+) -> (Prepared, PendingOutput<T>) {
+    let slot = Rc::new(OutputSlot::default());
     let function: Function = Box::new(move || Box::new(function()));
     let prepared = Prepared { function, memory_bytes: memory_bytes as u64, slot: slot.clone() };
-    (prepared, Promised { slot, output: PhantomData })
+    (prepared, PendingOutput { slot, output: PhantomData })
 }
 
-impl<T: 'static> Promised<T> {
+impl<T: 'static> PendingOutput<T> {
     pub(crate) fn take(self) -> T {
         *self.slot.output.take().expect("it has ended").downcast().expect("its function has this type")
     }
@@ -112,7 +112,7 @@ pub(super) struct Computations {
     pub(super) memory_bytes_max: Option<u64>,
     memory: Account,
     untaken: VecDeque<Computation>,
-    running: OrderedMap<EffectId, (Waiter, Rc<Slot>)>,
+    running: OrderedMap<EffectId, (Waiter, Rc<OutputSlot>)>,
 }
 
 impl Io {

@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 
 /// What happens to one config.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Edit {
+pub(crate) enum ConfigEdit {
     Set(String),
     Delete,
     /// Adds the items that a list lacks.
@@ -21,26 +21,26 @@ pub(crate) enum Edit {
 
 /// Edits by the names of their configs.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct ConfigChange(OrderedMap<&'static str, Edit>);
+pub(crate) struct ConfigChange(OrderedMap<&'static str, ConfigEdit>);
 
 impl ConfigChange {
     /// Deletes every config that gets no other edit.
     pub(crate) fn replacing_all() -> ConfigChange {
-        ConfigChange(CONFIGS.iter().map(|config| (config.name, Edit::Delete)).collect())
+        ConfigChange(CONFIGS.iter().map(|config| (config.name, ConfigEdit::Delete)).collect())
     }
 
     /// Replaces an earlier edit of that config.
-    pub(crate) fn add(&mut self, name: &str, edit: Edit) -> Result<(), String> {
+    pub(crate) fn add(&mut self, name: &str, edit: ConfigEdit) -> Result<(), String> {
         // No topic has it, so it is gone as wanted.
-        if edit == Edit::Delete && ConfigDefinition::named(name).is_none() {
+        if edit == ConfigEdit::Delete && ConfigDefinition::named(name).is_none() {
             return Ok(());
         }
         let config = definition(name)?;
         match &edit {
-            Edit::Set(text) | Edit::Append(text) | Edit::Subtract(text) if text.len() > BYTES_MAX => {
+            ConfigEdit::Set(text) | ConfigEdit::Append(text) | ConfigEdit::Subtract(text) if text.len() > BYTES_MAX => {
                 return Err(too_long());
             }
-            Edit::Append(_) | Edit::Subtract(_) if !config.values.is_list() => {
+            ConfigEdit::Append(_) | ConfigEdit::Subtract(_) if !config.values.is_list() => {
                 return Err(format!("{name} is no list, so it can only be set or deleted"));
             }
             _ => {}
@@ -79,7 +79,7 @@ impl ConfigChange {
     /// The settings allow any two lags, and that must not block changes to other configs.
     fn check_lags(&self, after: &TopicConfig, defaults: &BrokerDefaults) -> Result<(), String> {
         let names = [MIN_COMPACTION_LAG, MAX_COMPACTION_LAG];
-        let sets_one = names.iter().any(|name| matches!(self.0.get(name), Some(Edit::Set(_))));
+        let sets_one = names.iter().any(|name| matches!(self.0.get(name), Some(ConfigEdit::Set(_))));
         match names.map(|name| number(&after.value(ConfigDefinition::named(name)?, defaults)?)) {
             [Some(min), Some(max)] if sets_one && min > max => {
                 Err(format!("{MIN_COMPACTION_LAG} is {min}, but must not exceed {MAX_COMPACTION_LAG}, which is {max}"))
@@ -113,14 +113,14 @@ impl ConfigChange {
     }
 }
 
-impl Edit {
+impl ConfigEdit {
     /// The new value of a config for which this one holds now.
     fn apply(&self, current: &str) -> Option<String> {
         let (added, removed) = match self {
-            Edit::Set(text) => return Some(text.clone()),
-            Edit::Delete => return None,
-            Edit::Append(list) => (&list[..], ""),
-            Edit::Subtract(list) => ("", &list[..]),
+            ConfigEdit::Set(text) => return Some(text.clone()),
+            ConfigEdit::Delete => return None,
+            ConfigEdit::Append(list) => (&list[..], ""),
+            ConfigEdit::Subtract(list) => ("", &list[..]),
         };
         let mut excluded: OrderedSet<&str> = items(removed).collect();
         let mut list = Vec::new();

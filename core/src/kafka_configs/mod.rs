@@ -9,7 +9,7 @@ mod describe;
 mod stored;
 pub(crate) mod table;
 
-pub(crate) use change::{ConfigChange, Edit};
+pub(crate) use change::{ConfigChange, ConfigEdit};
 pub(crate) use describe::{BrokerDefaults, DescribedConfig, TopicConfig};
 pub(crate) use stored::{KafkaConfigs, RecordRules};
 pub(crate) use table::ConfigValues;

@@ -10,7 +10,7 @@
 
 use crate::effect::FileId;
 use crate::format::layout;
-use crate::format::watermark::{self, Slot};
+use crate::format::watermark::{self, WatermarkSlot};
 use crate::io::{Io, StorageError};
 use crate::log::{Log, LogHandle, Roll, SlotRole};
 use bytes::Bytes;
@@ -78,7 +78,12 @@ async fn write_both(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Sto
 }
 
 /// Writes a slot into a watermark file, and does not force it.
-pub(crate) async fn write_slot(io: &Io, file: FileId, place: SlotRole, slot: &Slot) -> Result<(), StorageError> {
+pub(crate) async fn write_slot(
+    io: &Io,
+    file: FileId,
+    place: SlotRole,
+    slot: &WatermarkSlot,
+) -> Result<(), StorageError> {
     let position = match place {
         SlotRole::Running => watermark::RUNNING_POSITION,
         SlotRole::Anchored => watermark::ANCHORED_POSITION,

@@ -22,7 +22,7 @@ use crate::budget::memory::MemoryCategory;
 use crate::config::Config;
 use crate::effect::{ConnectionId, Effect, EffectId, IoError, IoErrorKind};
 use crate::format::frame;
-use crate::format::watermark::{self, Slot};
+use crate::format::watermark::{self, WatermarkSlot};
 use crate::io::{EffectOwner, LogWork, StorageError};
 use crate::log::coverage::{Boundary, CommitLogCoverage};
 use crate::log::gather::Gather;
@@ -648,10 +648,10 @@ impl Log {
     }
 
     /// The next slot to write. The watermark of a slot in flight counts already, because everything below it is forced.
-    pub(super) fn next_slot(&mut self, clean: bool) -> Slot {
+    pub(super) fn next_slot(&mut self, clean: bool) -> WatermarkSlot {
         let sequence = self.watermark.next_sequence();
         let durable = self.own_durable().max(self.commit.slot.unwrap_or(0));
-        Slot { log_id: self.identity.id, sequence, start: self.retention.recorded, durable, clean }
+        WatermarkSlot { log_id: self.identity.id, sequence, start: self.retention.recorded, durable, clean }
     }
 
     /// A write of frames has ended.

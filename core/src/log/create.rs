@@ -21,7 +21,7 @@ use crate::effect::{Effect, FileId, IoErrorKind};
 use crate::format::frame::LogId;
 use crate::format::layout;
 use crate::format::topic_file::TopicToml;
-use crate::format::watermark::{self, Slot};
+use crate::format::watermark::{self, WatermarkSlot};
 use crate::io::{Io, StorageError};
 use alloc::string::String;
 use bytes::Bytes;
@@ -42,8 +42,13 @@ pub(crate) async fn create_with(
     has_queues: bool,
 ) -> Result<LogHandle, StorageError> {
     let (dir, first) = (parts.dir.clone(), parts.first_offset);
-    let slot =
-        Slot { log_id: parts.id, sequence: watermark::SEQUENCE_UNFINISHED, start: first, durable: first, clean: false };
+    let slot = WatermarkSlot {
+        log_id: parts.id,
+        sequence: watermark::SEQUENCE_UNFINISHED,
+        start: first,
+        durable: first,
+        clean: false,
+    };
     let tmp = layout::tmp(&dir);
     let has_leftover = !io.list(&tmp).await.is_err_and(|error| error.kind == IoErrorKind::NotFound);
     if has_leftover {
@@ -136,7 +141,7 @@ pub(crate) async fn forget_name(io: &Io, tmp: &str) -> Result<(), StorageError> 
 }
 
 /// Opens the files of a log that has its name, and marks the log as finished.
-async fn open_first(io: &Io, dir: &str, first_slot: Slot) -> Result<(FileId, FileId), StorageError> {
+async fn open_first(io: &Io, dir: &str, first_slot: WatermarkSlot) -> Result<(FileId, FileId), StorageError> {
     let (watermark, _) = io.open(layout::watermark(dir)).await.map_err(StorageError::full_or_halt)?;
     let segment = match io.open(layout::segment(dir, first_slot.start)).await {
         Ok((segment, _)) => segment,
@@ -148,7 +153,7 @@ async fn open_first(io: &Io, dir: &str, first_slot: Slot) -> Result<(FileId, Fil
     // Write both slots. A later power loss can bring back an old version of a slot that is being written. If the other
     // slot still had its first version, the topic would count as unfinished, although clients know of it.
     for (position, sequence) in [(watermark::RUNNING_POSITION, 1), (watermark::ANCHORED_POSITION, 2)] {
-        let slot = Slot { sequence: watermark::SEQUENCE_UNFINISHED + sequence, ..first_slot };
+        let slot = WatermarkSlot { sequence: watermark::SEQUENCE_UNFINISHED + sequence, ..first_slot };
         let bytes = Bytes::copy_from_slice(&watermark::encode(&slot));
         // A copy-on-write file system needs space even for this.
         if let Err(error) = io.write(watermark, position, bytes).await {
@@ -161,7 +166,13 @@ async fn open_first(io: &Io, dir: &str, first_slot: Slot) -> Result<(FileId, Fil
     Ok((watermark, segment))
 }
 
-async fn fill(io: &Io, dir: &str, first_slot: Slot, toml: String, has_queues: bool) -> Result<(), StorageError> {
+async fn fill(
+    io: &Io,
+    dir: &str,
+    first_slot: WatermarkSlot,
+    toml: String,
+    has_queues: bool,
+) -> Result<(), StorageError> {
     let mut dirs = layout::inner_dirs_with(dir, has_queues);
     io.call(Effect::MakeDir { path: dir.into() }).await.map_err(StorageError::full_or_halt)?;
     for path in &dirs {

@@ -36,7 +36,7 @@ pub(crate) enum Healable {
 }
 
 /// The healed file that has replaced the file of a closed segment.
-pub(crate) struct NewSegment {
+pub(crate) struct HealedSegment {
     pub(crate) base: u64,
     pub(crate) file: FileId,
     pub(crate) end: u64,
@@ -105,7 +105,7 @@ impl LogHandle {
     }
 
     /// Switches a segment to its healed file. Returns the old file, which the caller must close.
-    pub(crate) fn use_healed(&self, NewSegment { base, file, end, mut index, removed }: NewSegment) -> FileId {
+    pub(crate) fn use_healed(&self, HealedSegment { base, file, end, mut index, removed }: HealedSegment) -> FileId {
         let log = &mut *self.borrow_mut();
         let segment = log.segments.find_mut(|segment| segment.base == base).expect("it was kept");
         let (old, old_end) = (segment.file, segment.end);

@@ -9,12 +9,12 @@ use core::ops::Range;
 pub(super) struct ReadHints {
     scheduled_end: u64,
     hidden_tail: Range<u64>,
-    last_damage: Option<DamagedRange>,
+    last_damage: Option<KnownDamage>,
 }
 
 /// A part of a segment without a valid frame.
 #[derive(Clone, Copy)]
-struct DamagedRange {
+struct KnownDamage {
     file: FileId,
     begin: u64,
     /// The first valid frame after the damage, or the end of the segment.
@@ -51,7 +51,7 @@ impl ReadHints {
 
     /// A reader has found no valid frame from the position `begin` up to `next`.
     pub(super) fn note_damage(&mut self, file: FileId, begin: u64, next: FramePosition) {
-        self.last_damage = Some(DamagedRange { file, begin, next });
+        self.last_damage = Some(KnownDamage { file, begin, next });
     }
 
     /// Where the last damage that a reader has met ends, if it includes this position.

@@ -9,29 +9,29 @@ use crate::format::frame::{Frame, Kind};
 use crate::format::sidecar::take_in;
 use alloc::vec::Vec;
 
-pub(crate) use crate::format::sidecar::{ENTRIES_MAX, Entry};
+pub(crate) use crate::format::sidecar::{ENTRIES_MAX, SidecarEntry};
 
 /// The entries of one segment, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct IndexEntries(pub(crate) Vec<Entry>);
+pub(crate) struct IndexEntries(pub(crate) Vec<SidecarEntry>);
 
 impl IndexEntries {
     /// The last entry at or before the frame that contains `offset`.
-    pub(crate) fn locate(&self, offset: u64) -> Option<Entry> {
+    pub(crate) fn locate(&self, offset: u64) -> Option<SidecarEntry> {
         self.last_where(|entry| entry.offset <= offset)
     }
 
     /// The last entry before which all frames are older than `time_ms`.
-    pub(crate) fn locate_time(&self, time_ms: i64) -> Option<Entry> {
+    pub(crate) fn locate_time(&self, time_ms: i64) -> Option<SidecarEntry> {
         self.last_where(|entry| entry.time_before_ms < time_ms)
     }
 
     /// The last entry at or before `position`.
-    pub(crate) fn boundary_before(&self, position: u64) -> Option<Entry> {
+    pub(crate) fn boundary_before(&self, position: u64) -> Option<SidecarEntry> {
         self.last_where(|entry| entry.position <= position)
     }
 
-    fn last_where(&self, holds: impl Fn(&Entry) -> bool) -> Option<Entry> {
+    fn last_where(&self, holds: impl Fn(&SidecarEntry) -> bool) -> Option<SidecarEntry> {
         self.0[..self.0.partition_point(holds)].last().copied()
     }
 }
@@ -74,7 +74,7 @@ impl Index {
         let entries = &mut self.places.0;
         if entries.last().is_none_or(|last| position >= last.position + self.stride) {
             let time_before_ms = self.time_max_ms.unwrap_or(i64::MIN);
-            entries.push(Entry { offset, position, time_before_ms });
+            entries.push(SidecarEntry { offset, position, time_before_ms });
         }
         if entries.len() > ENTRIES_MAX {
             let mut n = 0;
@@ -117,7 +117,7 @@ impl Index {
 
     /// How much memory the entries take.
     pub(crate) fn memory(&self) -> u64 {
-        (self.places.0.capacity() * size_of::<Entry>()) as u64
+        (self.places.0.capacity() * size_of::<SidecarEntry>()) as u64
     }
 
     /// Takes the entries out, because the segment is closed.
@@ -159,11 +159,11 @@ mod tests {
             assert!(position <= offset.saturating_mul(157));
             assert!(offset > 9_999 || offset * 157 - position <= stride + 157);
         }
-        assert_eq!(index.places().locate_time(0).unwrap(), Entry::first(0));
+        assert_eq!(index.places().locate_time(0).unwrap(), SidecarEntry::first(0));
         let entry = index.places().locate_time(6_000).unwrap();
         assert!(entry.offset <= 5_000 && entry.offset + 600 > 5_000);
         assert_eq!(index.time_max_ms(), Some(10_999));
-        assert_eq!(index.places().boundary_before(157), Some(Entry::first(0)));
+        assert_eq!(index.places().boundary_before(157), Some(SidecarEntry::first(0)));
     }
 
     /// However many frames a segment has, its index has a limited size and starts at the beginning.
@@ -176,7 +176,7 @@ mod tests {
             index.note(n, n * 40, time(n));
         }
         assert!((ENTRIES_MAX / 2..=ENTRIES_MAX).contains(&index.places.0.len()), "{}", index.places.0.len());
-        assert_eq!(index.places.0[0], Entry::first(0));
+        assert_eq!(index.places.0[0], SidecarEntry::first(0));
         for entry in &index.places.0[1..] {
             assert_eq!(entry.position, entry.offset * 40);
             assert_eq!(entry.time_before_ms, (0..entry.offset).map(time).max().unwrap());

@@ -93,7 +93,7 @@ use pack::PackState;
 use retention::Retention;
 use rules::Rules;
 use segments::Segments;
-use transactions::Transactions;
+use transactions::LogTransactions;
 use watermark_file::WatermarkFile;
 
 /// The state of a roll, which closes the active segment and creates the next one.
@@ -184,7 +184,7 @@ struct Log {
 
     // What the log remembers of its producers.
     dedup: Dedup,
-    transactions: Transactions,
+    transactions: LogTransactions,
 
     // The work in progress.
     commit: GroupCommitState,
@@ -272,7 +272,7 @@ impl Log {
             space: Preallocation::default(),
             abort_room: AbortRoom::default(),
             dedup: Dedup::default(),
-            transactions: Transactions::default(),
+            transactions: LogTransactions::default(),
             commit: GroupCommitState::default(),
             roll: Roll::No,
             retention: Retention::default(),

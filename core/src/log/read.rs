@@ -11,7 +11,7 @@
 mod compressed;
 mod transactional;
 
-use super::unpacked::{BatchLocation, Permit};
+use super::unpacked::{BatchLocation, UnpackPermit};
 use super::walk::{self, READ_BYTES_MAX, READ_BYTES_MIN, SegmentPosition, SegmentVersion, Verified, WalkEnd};
 use super::{LogHandle, sidecar};
 use crate::api::{Attributes, Isolation, Item, Messages};
@@ -22,7 +22,7 @@ use crate::format::frame::{Frame, Kind, Salt};
 use crate::format::message::{Message, Nulls, Totals};
 use crate::format::record_batch::{RECORD_BYTES_MIN, RecordBatch};
 use crate::format::search::{FramePosition, Search};
-use crate::format::sidecar::Entry;
+use crate::format::sidecar::SidecarEntry;
 use crate::io::Io;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -148,7 +148,7 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: ReadRequest, op
         {
             let origin = SegmentVersion { base: batch.base, removed: 0, heals: 0 };
             let (salt, position, verified) = (batch.salt, batch.position, Verified::default());
-            let chunk = Chunk { origin, file, salt, position, bytes: &batch.bytes, verified };
+            let chunk = SegmentChunk { origin, file, salt, position, bytes: &batch.bytes, verified };
             let mut walked = sink.take_frames(&io, &chunk, chunk.position);
             if sink.to_unpack.is_some() {
                 walked = Box::pin(sink.unpack_and_continue(&io, &chunk)).await;
@@ -190,7 +190,7 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: ReadRequest, op
                     let is_short = (bytes.len() as u64) < asked;
                     let SegmentPosition { origin, file, salt, position, .. } = place;
                     let verified = Verified::of(&io, &bytes, salt, position).await;
-                    let chunk = Chunk { origin, file, salt, position, bytes: &bytes, verified };
+                    let chunk = SegmentChunk { origin, file, salt, position, bytes: &bytes, verified };
                     let mut walked = sink.take_frames(&io, &chunk, position);
                     if sink.to_unpack.is_some() {
                         walked = Box::pin(sink.unpack_and_continue(&io, &chunk)).await;
@@ -441,7 +441,7 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
         };
         // Most of the segment can be below the log start, and a walk through that would delay other clients (P13).
         let start = log.borrow().start();
-        let Entry { offset, position, .. } = sidecar::begin(&io, &log, base, |places| {
+        let SidecarEntry { offset, position, .. } = sidecar::begin(&io, &log, base, |places| {
             [places.locate_time(time_ms), places.locate(start)].into_iter().flatten().max_by_key(|entry| entry.offset)
         })
         .await;
@@ -500,11 +500,11 @@ struct FrameSink<'a> {
     /// The compressed batch at which the last walk has stopped.
     to_unpack: Option<BatchLocation>,
     needs_permit: bool,
-    permit: Option<Permit>,
+    permit: Option<UnpackPermit>,
 }
 
 /// Bytes of a segment that begin with a frame.
-struct Chunk<'a> {
+struct SegmentChunk<'a> {
     origin: SegmentVersion,
     file: FileId,
     salt: Salt,
@@ -514,7 +514,7 @@ struct Chunk<'a> {
     verified: Verified,
 }
 
-impl Chunk<'_> {
+impl SegmentChunk<'_> {
     /// Its bytes from this position of the file on.
     fn rest(&self, position: u64) -> &[u8] {
         &self.bytes[(position - self.position) as usize..]
@@ -549,7 +549,7 @@ impl FrameSink<'_> {
     }
 
     /// Takes those of the frames in `chunk` that are wanted, from the position `begin` of the file on.
-    fn take_frames(&mut self, io: &Io, chunk: &Chunk<'_>, begin: u64) -> WalkEnd {
+    fn take_frames(&mut self, io: &Io, chunk: &SegmentChunk<'_>, begin: u64) -> WalkEnd {
         let mut run = FrameRun::default();
         let walked =
             walk::frames(io, chunk.rest(begin), chunk.salt, begin, &chunk.verified, |position, frame, totals| {
@@ -569,13 +569,13 @@ impl FrameSink<'_> {
     /// Takes a frame if it is the next one. Returns whether to continue.
     fn take(
         &mut self,
-        chunk: &Chunk<'_>,
+        chunk: &SegmentChunk<'_>,
         position: u64,
         frame: &Frame<'_>,
         totals: Option<Totals>,
         run: &mut FrameRun,
     ) -> bool {
-        let &Chunk { origin, bytes, .. } = chunk;
+        let &SegmentChunk { origin, bytes, .. } = chunk;
         let end = frame.offset + frame.count;
         self.walked = end;
         if end <= self.delivered.next {

@@ -18,7 +18,7 @@ use crate::budget::account::Reservation;
 use crate::effect::{FileId, IoErrorKind};
 use crate::format::frame::{self, Decoded, LogId, Salt};
 use crate::format::layout;
-use crate::format::sidecar::Entry;
+use crate::format::sidecar::SidecarEntry;
 use crate::io::Io;
 use crate::log::check::{CheckProgress, SegmentCheck};
 use crate::log::index::{Index, IndexEntries};
@@ -34,9 +34,9 @@ pub(crate) use crate::format::sidecar::{FILE_BYTES_MAX, Sidecar, decode, encode}
 /// The indexes of closed segments that are in memory, for all topics together. If they exceed the limit, those that
 /// were not used for the longest time are dropped (P13).
 #[derive(Clone)]
-pub(crate) struct IndexCache(Rc<RefCell<CacheState>>);
+pub(crate) struct IndexCache(Rc<RefCell<IndexCacheState>>);
 
-struct CacheState {
+struct IndexCacheState {
     stride: u64,
     bytes_max: u64,
     bytes: Reservation,
@@ -59,11 +59,11 @@ struct CachedIndex {
 impl CachedIndex {
     fn bytes(&self) -> u64 {
         const OVERHEAD: usize = 160;
-        (OVERHEAD + self.places.0.len() * size_of::<Entry>()) as u64
+        (OVERHEAD + self.places.0.len() * size_of::<SidecarEntry>()) as u64
     }
 }
 
-impl CacheState {
+impl IndexCacheState {
     fn trim(&mut self) {
         while self.bytes.bytes() > self.bytes_max {
             let (_, oldest) = self.by_use.pop_first().expect("bytes are counted");
@@ -76,7 +76,7 @@ impl CacheState {
 impl IndexCache {
     /// `part`: what they take of the memory.
     pub(crate) fn new(stride: u64, bytes_max: u64, part: Reservation) -> IndexCache {
-        IndexCache(Rc::new(RefCell::new(CacheState {
+        IndexCache(Rc::new(RefCell::new(IndexCacheState {
             stride,
             bytes_max,
             bytes: part,
@@ -174,8 +174,13 @@ fn closed(log: &LogHandle, base: u64) -> Option<ClosedSegmentInfo> {
 }
 
 /// Where to start reading a segment: at the frame that `pick` chooses from the index, or at the first frame.
-pub(crate) async fn begin(io: &Io, log: &LogHandle, base: u64, pick: impl Fn(&IndexEntries) -> Option<Entry>) -> Entry {
-    let first = Entry::first(base);
+pub(crate) async fn begin(
+    io: &Io,
+    log: &LogHandle,
+    base: u64,
+    pick: impl Fn(&IndexEntries) -> Option<SidecarEntry>,
+) -> SidecarEntry {
+    let first = SidecarEntry::first(base);
     let Some(closed) = closed(log, base) else {
         let log = log.borrow();
         let active = log.segments.back().filter(|segment| segment.base == base);
@@ -219,7 +224,7 @@ async fn load(io: &Io, closed: &ClosedSegmentInfo) -> Option<IndexEntries> {
 }
 
 /// Whether the frame of this entry really is at its position.
-async fn stands(io: &Io, log: &LogHandle, closed: &ClosedSegmentInfo, entry: Entry) -> bool {
+async fn stands(io: &Io, log: &LogHandle, closed: &ClosedSegmentInfo, entry: SidecarEntry) -> bool {
     const FRAME_BYTES_GUESSED: u64 = 4 << 10;
     let mut wanted = io.scaled(FRAME_BYTES_GUESSED);
     loop {
@@ -319,7 +324,7 @@ mod tests {
     /// P13: the indexes that were used last stay in memory, within the limit.
     #[test]
     fn no_more_is_kept_than_the_bound_allows() {
-        let places = || Rc::new(IndexEntries(vec![Entry::first(0); 5]));
+        let places = || Rc::new(IndexEntries(vec![SidecarEntry::first(0); 5]));
         let one = CachedIndex { places: places(), made: true }.bytes();
         let indexes = IndexCache::new(1, 3 * one, Reservation::default());
         let is_kept = |file: u64| indexes.0.borrow().kept.contains_key(&FileId(file));

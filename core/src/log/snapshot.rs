@@ -12,7 +12,7 @@ use crate::format::offset_file::encode_offset;
 use crate::format::scan::{Scan, Step};
 use crate::format::topic_file::TopicToml;
 use crate::format::transaction_index::TransactionIndex;
-use crate::format::watermark::{self, Slot};
+use crate::format::watermark::{self, WatermarkSlot};
 use crate::format::{layout, producers};
 use crate::io::reading::read_whole;
 use crate::io::{Io, IoResult};
@@ -31,7 +31,7 @@ pub(crate) struct LogSnapshot {
     dir: String,
     /// What `topic.toml` says. `None`: the log is the journal of a work queue.
     toml: Option<String>,
-    slot: Slot,
+    slot: WatermarkSlot,
     has_producers: bool,
     /// For that file. By the time it is linked, it can know of markers that the snapshot lacks (P24).
     transactions: TransactionIndex,
@@ -74,7 +74,7 @@ impl LogHandle {
             dir: log.identity.dir.clone(),
             toml,
             // The lowest sequence of a finished log (crash story: *the slot of the snapshot*).
-            slot: Slot {
+            slot: WatermarkSlot {
                 log_id: log.identity.id,
                 sequence: watermark::SEQUENCE_UNFINISHED + 1,
                 start: log.start(),

@@ -14,7 +14,7 @@ use core::ops::Range;
 #[derive(Debug, Default)]
 pub(crate) struct TextIds {
     /// The latest publish of each id.
-    entries: BTreeMap<Id, Entry>,
+    entries: BTreeMap<Id, TextIdEntry>,
     /// Offsets and ids, in order. An id that was stored again is in here twice.
     window: VecDeque<(u64, Id)>,
     /// By their offsets, which are below those of the window.
@@ -26,7 +26,7 @@ pub(crate) struct TextIds {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Entry {
+struct TextIdEntry {
     publish: StoredPublish,
     is_free: bool,
 }
@@ -88,7 +88,7 @@ impl TextIds {
 
     /// Publishes must be added in the order of their offsets.
     pub(super) fn add(&mut self, id: Id, publish: StoredPublish, window_max: u64) {
-        if let Some(earlier) = self.entries.insert(id, Entry { publish, is_free: false }) {
+        if let Some(earlier) = self.entries.insert(id, TextIdEntry { publish, is_free: false }) {
             self.kept.remove(&earlier.publish.offset);
         }
         self.window.push_back((publish.offset, id));
@@ -158,16 +158,16 @@ impl TextIds {
     }
 
     /// `None`: its id was stored again later.
-    fn entry_of(&self, (offset, id): (u64, Id)) -> Option<&Entry> {
+    fn entry_of(&self, (offset, id): (u64, Id)) -> Option<&TextIdEntry> {
         self.entries.get(&id).filter(|entry| entry.publish.offset == offset)
     }
 
-    fn is_in_window(&self, entry: &Entry, oldest_ms: i64) -> bool {
+    fn is_in_window(&self, entry: &TextIdEntry, oldest_ms: i64) -> bool {
         let StoredPublish { offset, time_ms, .. } = entry.publish;
         time_ms >= oldest_ms && self.window.front().is_some_and(|(first, _)| *first <= offset)
     }
 
-    fn may_be_unfinished(&self, entry: &Entry) -> bool {
+    fn may_be_unfinished(&self, entry: &TextIdEntry) -> bool {
         !entry.is_free && self.first_unfinished.is_some_and(|first| first < entry.publish.offsets().end)
     }
 }

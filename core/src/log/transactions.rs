@@ -13,7 +13,7 @@ use crate::format::features::FrameFeatures;
 use crate::format::frame::Frame;
 use crate::format::layout;
 use crate::format::transaction::{Fate, Marker, TransactionKey};
-use crate::format::transaction_index::{ABORTED_BYTES, Checkpoint, OpenTransaction, TransactionIndex};
+use crate::format::transaction_index::{ABORTED_BYTES, IndexCheckpoint, OpenTransaction, TransactionIndex};
 use crate::ordered::OrderedMap;
 use crate::units::Offset;
 use alloc::collections::VecDeque;
@@ -27,9 +27,9 @@ const MEMORY_PER_ENCODED_BYTE: u64 = 4;
 
 /// The state of Kafka's transactions in one running log.
 #[derive(Debug, Default)]
-pub(super) struct Transactions {
+pub(super) struct LogTransactions {
     index: TransactionIndex,
-    forced: Checkpoint,
+    forced: IndexCheckpoint,
     /// The transactions that may hold readers back: the offset of each one's marker, by its first offset.
     unstable: OrderedMap<u64, u64>,
     /// The first offsets of those with a marker, in the order of their markers.
@@ -261,7 +261,7 @@ impl Log {
     fn count_transactions(&mut self) {
         const UNSTABLE_BYTES: u64 = 256;
         let (visible, room_of_marker) = (self.visible_markers(), self.room_of_marker());
-        let Transactions { index, unstable, ending, memory, .. } = &mut self.transactions;
+        let LogTransactions { index, unstable, ending, memory, .. } = &mut self.transactions;
         while let Some(first) = ending.pop_front_if(|first| unstable[&*first] < visible) {
             unstable.remove(&first);
         }

@@ -52,19 +52,19 @@ pub(super) struct BatchLocation {
 
 /// A cache of verified and unpacked batches, shared by all topics.
 #[derive(Clone, Default)]
-pub(crate) struct UnpackedCache(Rc<RefCell<CacheState>>);
+pub(crate) struct UnpackedCache(Rc<RefCell<UnpackedCacheState>>);
 
 #[derive(Default)]
-struct CacheState {
+struct UnpackedCacheState {
     bytes_max: u64,
     bytes: Reservation,
     /// They don't overlap.
-    windows: BTreeMap<WindowKey, Window>,
+    windows: BTreeMap<WindowKey, UnpackedWindow>,
     by_rank: BTreeMap<Rank, WindowKey>,
     /// The priority of the window that was halved last. None has a lower one.
     floor: u64,
     last_sequence: u64,
-    /// For each [`Permit`], in order. The first one is granted.
+    /// For each [`UnpackPermit`], in order. The first one is granted.
     permits: VecDeque<EffectId>,
 }
 
@@ -81,7 +81,7 @@ struct Rank {
     sequence: u64,
 }
 
-struct Window {
+struct UnpackedWindow {
     location: BatchLocation,
     /// Never empty.
     pieces: VecDeque<UnpackedPiece>,
@@ -94,7 +94,7 @@ struct Window {
 impl UnpackedCache {
     /// `part`: what it takes of the memory.
     pub(crate) fn new(part: Reservation) -> UnpackedCache {
-        UnpackedCache(Rc::new(RefCell::new(CacheState { bytes: part, ..CacheState::default() })))
+        UnpackedCache(Rc::new(RefCell::new(UnpackedCacheState { bytes: part, ..UnpackedCacheState::default() })))
     }
 
     /// Sets the limit to a quarter of the memory for caches. If that runs out, the other caches shrink to half of it.
@@ -167,11 +167,11 @@ impl UnpackedCache {
     }
 
     /// Waits until all tasks that have asked before have dropped their permits.
-    pub(super) async fn permit(&self, io: &Io) -> Permit {
+    pub(super) async fn permit(&self, io: &Io) -> UnpackPermit {
         let must_wait = self.is_busy();
         let id = if must_wait { io.park() } else { EffectId(io.unique()) };
         self.0.borrow_mut().permits.push_back(id);
-        let permit = Permit { cache: self.clone(), io: io.clone(), id };
+        let permit = UnpackPermit { cache: self.clone(), io: io.clone(), id };
         if must_wait {
             // This is no effect, and can't fail.
             let _ = io.wait(id).await;
@@ -180,7 +180,7 @@ impl UnpackedCache {
     }
 }
 
-impl CacheState {
+impl UnpackedCacheState {
     fn add(&mut self, location: BatchLocation, mut pieces: VecDeque<UnpackedPiece>, cursor: u64) {
         let Some(last) = pieces.back() else { return };
         let key = WindowKey { file: location.file, end_offset: last.offsets.end };
@@ -191,14 +191,15 @@ impl CacheState {
         let priority = priority(self.floor, memory, cursor >= key.end_offset);
         let rank = Rank { priority, sequence: self.last_sequence };
         self.by_rank.insert(rank, key);
-        let replaced = self.windows.insert(key, Window { location, pieces, memory, cursor, rank });
+        let replaced = self.windows.insert(key, UnpackedWindow { location, pieces, memory, cursor, rank });
         assert!(replaced.is_none(), "windows don't overlap");
     }
 
     fn trim(&mut self) {
         while self.bytes.bytes() > self.bytes_max {
             let (rank, key) = self.by_rank.pop_first().expect("bytes are counted");
-            let Window { location, mut pieces, memory, cursor, .. } = self.windows.remove(&key).expect("both know it");
+            let UnpackedWindow { location, mut pieces, memory, cursor, .. } =
+                self.windows.remove(&key).expect("both know it");
             self.floor = rank.priority;
             self.bytes.set(self.bytes.bytes() - memory);
             let half = pieces.len() / 2;
@@ -220,13 +221,13 @@ fn ending_after(file: FileId, offset: u64) -> Range<WindowKey> {
 
 /// The right to unpack a batch that takes several turns. Only one task has it, so a thousand consumers need no more
 /// memory for that than one (P13), and those that want the same batch find it in the cache.
-pub(super) struct Permit {
+pub(super) struct UnpackPermit {
     cache: UnpackedCache,
     io: Io,
     id: EffectId,
 }
 
-impl Drop for Permit {
+impl Drop for UnpackPermit {
     fn drop(&mut self) {
         let permits = &mut self.cache.0.borrow_mut().permits;
         if permits.pop_front_if(|id| *id == self.id).is_none() {

@@ -20,7 +20,7 @@ use crate::error::{Code, RequestError};
 use crate::format::features::FrameFeatures;
 use crate::io::{Io, StorageError, TaskId, TaskOwner};
 use crate::log::LogStorage;
-use crate::operation::{HandlerResult, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, WakeCondition};
 use crate::recovery::{data_format, membership};
 use crate::units::Instant;
 use alloc::rc::Rc;
@@ -59,7 +59,7 @@ impl FeatureUpgrade {
     /// Answers when frames with these features may be stored.
     pub(super) fn enable(&mut self, cx: &mut Context, features: FrameFeatures) -> HandlerResult {
         if cx.io.enabled_features().contains(features) {
-            return Ok(Outcome::Done(Reply::Done));
+            return Ok(HandlerOutcome::Done(Reply::Done));
         }
         if self.tasks.is_empty() {
             if self.storage.disk.is_full() || cx.now() < self.not_before {
@@ -67,7 +67,7 @@ impl FeatureUpgrade {
             }
             self.begin(cx, features);
         }
-        Ok(Outcome::wait([WakeCondition::Features]))
+        Ok(HandlerOutcome::wait([WakeCondition::Features]))
     }
 
     /// For work that tries again by itself. It may free space, so a full disk does not prevent the attempt.

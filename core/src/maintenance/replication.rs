@@ -13,8 +13,8 @@ use crate::context::timers::Timer;
 use crate::context::{Context, Phase};
 use crate::copies::direct::{DirectState, RecordWork, record, wants_relay};
 use crate::copies::{
-    Choice, Copies, CopyState, CopyStatus, Location, NotBegun, PairPromise, PrimaryHealth, RelayChannel, ResyncError,
-    SharedCopies, begin_run, end_run, make_copy, show_life, stamps,
+    Choice, Copies, CopyState, CopyStatus, Location, PairPromise, PrimaryHealth, RelayChannel, ResyncError,
+    RunNotBegun, SharedCopies, begin_run, end_run, make_copy, show_life, stamps,
 };
 use crate::damage::running_copies::reader;
 use crate::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
@@ -86,7 +86,7 @@ enum ReplicationResult {
     Release(IoResult<()>),
     Making(CopyId, Result<(), ResyncError>),
     /// A run was to begin, or the last one to end.
-    Run(Result<(), NotBegun>),
+    Run(Result<(), RunNotBegun>),
     History(Result<(), StorageError>),
 }
 
@@ -605,7 +605,7 @@ impl Replication {
         self.heartbeat.take_if(|_| is_lost).into_iter().for_each(|task| self.tasks.cancel(task));
     }
 
-    fn run_changed(&mut self, cx: &mut Context, partitions: &Partitions, result: Result<(), NotBegun>) {
+    fn run_changed(&mut self, cx: &mut Context, partitions: &Partitions, result: Result<(), RunNotBegun>) {
         self.copies.borrow_mut().run_task = None;
         match result {
             Ok(()) if self.is_ending => {}
@@ -613,9 +613,9 @@ impl Replication {
                 self.report_members(cx);
                 self.write_heartbeat(cx);
             }
-            Err(NotBegun::Copy(copy, error)) => self.failed(cx, partitions, copy, &error),
-            Err(NotBegun::Full) => self.copies.borrow_mut().run_after_ns = cx.now().after_ms(LOOK_MS).0,
-            Err(NotBegun::First(error)) => cx.halt("writing which copies there are", &error),
+            Err(RunNotBegun::Copy(copy, error)) => self.failed(cx, partitions, copy, &error),
+            Err(RunNotBegun::Full) => self.copies.borrow_mut().run_after_ns = cx.now().after_ms(LOOK_MS).0,
+            Err(RunNotBegun::First(error)) => cx.halt("writing which copies there are", &error),
         }
     }
 

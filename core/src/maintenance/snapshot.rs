@@ -27,7 +27,7 @@ use crate::format::topic_file::{add_features, render_format};
 use crate::io::{Io, TaskId, TaskOwner};
 use crate::log::files;
 use crate::log::snapshot::{self, LogSnapshot, SnapshotError};
-use crate::operation::{HandlerResult, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, WakeCondition};
 use crate::partition::{Partition, Partitions};
 use alloc::format;
 use alloc::rc::Rc;
@@ -89,7 +89,7 @@ impl Snapshot {
                 return Err(RequestError::new(Code::DiskFull, "the disk is full; a backup needs some space there"));
             }
             SnapshotStage::No => {}
-            SnapshotStage::Removing => return Ok(Outcome::wait([WakeCondition::Snapshot])),
+            SnapshotStage::Removing => return Ok(HandlerOutcome::wait([WakeCondition::Snapshot])),
             _ => return Err(no_snapshot("another backup is being made; try again when it has ended")),
         }
         // A backup without a partition would in time replace the last one that has it.
@@ -112,7 +112,7 @@ impl Snapshot {
             };
             SnapshotResult::Linking(operation, linking.await)
         });
-        Ok(Outcome::BLOCKING)
+        Ok(HandlerOutcome::BLOCKING)
     }
 
     /// Begins a stage that can be given up anew.
@@ -126,7 +126,7 @@ impl Snapshot {
             return Err(no_snapshot("this connection has no snapshot; the broker removes it when the disk is full"));
         }
         self.remove(cx);
-        Ok(Outcome::Done(Reply::SnapshotEnded))
+        Ok(HandlerOutcome::Done(Reply::SnapshotEnded))
     }
 
     /// Continues a task, if it is this one's.

@@ -53,7 +53,7 @@ pub(crate) struct Operation {
 
 /// What has become of an operation after one attempt.
 #[derive(Debug)]
-pub(crate) enum Outcome {
+pub(crate) enum HandlerOutcome {
     /// This is its result.
     Done(Reply),
     /// The result goes to the outbox. The next request of the session can run meanwhile.
@@ -65,7 +65,7 @@ pub(crate) enum Outcome {
     Wait(Wait),
 }
 
-pub(crate) type HandlerResult = Result<Outcome, RequestError>;
+pub(crate) type HandlerResult = Result<HandlerOutcome, RequestError>;
 
 /// Why an operation can't be carried out yet.
 #[derive(Debug)]
@@ -78,13 +78,13 @@ pub(crate) struct Wait {
     pub(crate) request: Option<Box<Request>>,
 }
 
-impl Outcome {
-    /// [`Outcome::Blocking`] with a small reply.
-    pub(crate) const BLOCKING: Outcome = Outcome::Blocking { reply_bytes: 0 };
+impl HandlerOutcome {
+    /// [`HandlerOutcome::Blocking`] with a small reply.
+    pub(crate) const BLOCKING: HandlerOutcome = HandlerOutcome::Blocking { reply_bytes: 0 };
 
     /// A wait without a deadline.
-    pub(crate) fn wait(causes: impl Into<Vec<WakeCondition>>) -> Outcome {
-        Outcome::Wait(Wait { causes: causes.into(), deadline: None, request: None })
+    pub(crate) fn wait(causes: impl Into<Vec<WakeCondition>>) -> HandlerOutcome {
+        HandlerOutcome::Wait(Wait { causes: causes.into(), deadline: None, request: None })
     }
 
     /// For a FETCH, READ or RESERVE that finds no message: it waits for as long as it asks, within the limit.
@@ -93,11 +93,11 @@ impl Outcome {
         now: Instant,
         causes: impl Into<Vec<WakeCondition>>,
         wait_ms: u64,
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         if wait_ms == 0 {
-            return Outcome::Done(Reply::no_messages());
+            return HandlerOutcome::Done(Reply::no_messages());
         }
         let deadline = Some(now.after_ms(wait_ms.min(config.fetch_wait_ms_max)));
-        Outcome::Wait(Wait { causes: causes.into(), deadline, request: None })
+        HandlerOutcome::Wait(Wait { causes: causes.into(), deadline, request: None })
     }
 }

@@ -22,7 +22,7 @@ pub(crate) struct OrderedMap<K, V> {
 
 /// Where an entry is, or where it would be inserted. In that case `index` can be the length of the chunk.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Slot {
+struct MapSlot {
     chunk: usize,
     index: usize,
 }
@@ -53,12 +53,12 @@ impl<K, V> OrderedMap<K, V> {
     }
 
     pub(crate) fn pop_first(&mut self) -> Option<(K, V)> {
-        (!self.is_empty()).then(|| self.remove_at(Slot::default()))
+        (!self.is_empty()).then(|| self.remove_at(MapSlot::default()))
     }
 
     pub(crate) fn pop_last(&mut self) -> Option<(K, V)> {
         let end = self.end();
-        (!self.is_empty()).then(|| self.remove_at(Slot { index: end.index - 1, ..end }))
+        (!self.is_empty()).then(|| self.remove_at(MapSlot { index: end.index - 1, ..end }))
     }
 
     pub(crate) fn iter(&self) -> Iter<'_, K, V> {
@@ -93,22 +93,22 @@ impl<K, V> OrderedMap<K, V> {
     }
 
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
-        let mut slot = Slot::default();
+        let mut slot = MapSlot::default();
         while self.remove_next(&mut slot, &mut |key, value| !keep(key, value)).is_some() {}
     }
 
     /// Removes the entries that `is_wanted` chooses, while the iterator advances.
     pub(crate) fn extract_if(&mut self, mut is_wanted: impl FnMut(&K, &mut V) -> bool) -> impl Iterator<Item = (K, V)> {
-        let mut slot = Slot::default();
+        let mut slot = MapSlot::default();
         core::iter::from_fn(move || self.remove_next(&mut slot, &mut is_wanted))
     }
 
     /// Removes the first wanted entry from `slot` on, and leaves `slot` at the entry after it.
     #[inline(never)]
-    fn remove_next(&mut self, slot: &mut Slot, is_wanted: &mut dyn FnMut(&K, &mut V) -> bool) -> Option<(K, V)> {
+    fn remove_next(&mut self, slot: &mut MapSlot, is_wanted: &mut dyn FnMut(&K, &mut V) -> bool) -> Option<(K, V)> {
         loop {
             let Some((key, value)) = self.chunks.get_mut(slot.chunk)?.get_mut(slot.index) else {
-                *slot = Slot { chunk: slot.chunk + 1, index: 0 };
+                *slot = MapSlot { chunk: slot.chunk + 1, index: 0 };
                 continue;
             };
             if is_wanted(key, value) {
@@ -119,7 +119,7 @@ impl<K, V> OrderedMap<K, V> {
     }
 
     #[inline(never)]
-    fn insert_at(&mut self, mut slot: Slot, entry: (K, V)) -> &mut V {
+    fn insert_at(&mut self, mut slot: MapSlot, entry: (K, V)) -> &mut V {
         if self.chunks.is_empty() {
             self.chunks = Vec::from([Vec::new()]);
         }
@@ -130,7 +130,7 @@ impl<K, V> OrderedMap<K, V> {
             let upper = self.chunks[slot.chunk].split_off(kept);
             self.chunks.insert(slot.chunk + 1, upper);
             if slot.index >= kept {
-                slot = Slot { chunk: slot.chunk + 1, index: slot.index - kept };
+                slot = MapSlot { chunk: slot.chunk + 1, index: slot.index - kept };
             }
         }
         self.len += 1;
@@ -140,7 +140,7 @@ impl<K, V> OrderedMap<K, V> {
     }
 
     #[inline(never)]
-    fn remove_at(&mut self, slot: Slot) -> (K, V) {
+    fn remove_at(&mut self, slot: MapSlot) -> (K, V) {
         self.len -= 1;
         let chunk = &mut self.chunks[slot.chunk];
         let entry = chunk.remove(slot.index);
@@ -159,17 +159,19 @@ impl<K, V> OrderedMap<K, V> {
         self.chunks.iter().map(Vec::capacity).chain([self.chunks.capacity()])
     }
 
-    fn at(&self, slot: Slot) -> &(K, V) {
+    fn at(&self, slot: MapSlot) -> &(K, V) {
         &self.chunks[slot.chunk][slot.index]
     }
 
-    fn value_mut(&mut self, slot: Slot) -> &mut V {
+    fn value_mut(&mut self, slot: MapSlot) -> &mut V {
         &mut self.chunks[slot.chunk][slot.index].1
     }
 
     /// The slot after the last entry.
-    fn end(&self) -> Slot {
-        self.chunks.last().map_or(Slot::default(), |last| Slot { chunk: self.chunks.len() - 1, index: last.len() })
+    fn end(&self) -> MapSlot {
+        self.chunks
+            .last()
+            .map_or(MapSlot::default(), |last| MapSlot { chunk: self.chunks.len() - 1, index: last.len() })
     }
 }
 
@@ -183,15 +185,15 @@ fn shrink_if_sparse<T>(list: &mut Vec<T>) {
 impl<K: Ord, V> OrderedMap<K, V> {
     /// The slot of `key` or, as the error, the slot at which it belongs.
     #[inline(never)]
-    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<Slot, Slot>
+    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<MapSlot, MapSlot>
     where
         K: Borrow<Q>,
     {
-        let Some((_, others)) = self.chunks.split_first() else { return Err(Slot::default()) };
+        let Some((_, others)) = self.chunks.split_first() else { return Err(MapSlot::default()) };
         let chunk = others.partition_point(|chunk| chunk[0].0.borrow() <= key);
         match self.chunks[chunk].binary_search_by(|(other, _)| other.borrow().cmp(key)) {
-            Ok(index) => Ok(Slot { chunk, index }),
-            Err(index) => Err(Slot { chunk, index }),
+            Ok(index) => Ok(MapSlot { chunk, index }),
+            Err(index) => Err(MapSlot { chunk, index }),
         }
     }
 
@@ -267,11 +269,11 @@ impl<K: Ord, V> OrderedMap<K, V> {
         K: Borrow<Q>,
     {
         let before = |key| self.find(key).unwrap_or_else(|slot| slot);
-        let after = |key| self.find(key).map_or_else(|slot| slot, |slot| Slot { index: slot.index + 1, ..slot });
+        let after = |key| self.find(key).map_or_else(|slot| slot, |slot| MapSlot { index: slot.index + 1, ..slot });
         let start = match start {
             Bound::Included(key) => before(key),
             Bound::Excluded(key) => after(key),
-            Bound::Unbounded => Slot::default(),
+            Bound::Unbounded => MapSlot::default(),
         };
         let end = match end {
             Bound::Included(key) => after(key),
@@ -325,7 +327,7 @@ impl<K: Ord, V> OrderedMap<K, V> {
 pub(crate) struct Entry<'a, K, V> {
     map: &'a mut OrderedMap<K, V>,
     key: K,
-    found: Result<Slot, Slot>,
+    found: Result<MapSlot, MapSlot>,
 }
 
 impl<'a, K, V> Entry<'a, K, V> {

@@ -8,7 +8,7 @@ use super::compared::{self, CLIENT_AUTHORITIES, Difference, PASSWORDS, USERS};
 use super::protection;
 use crate::access::Users;
 use crate::config::Config;
-use crate::copies::settings_file::{SettingValues, SettingsFile};
+use crate::copies::settings_file::{ComparedSettings, SettingsFile};
 use crate::ordered::OrderedMap;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -18,13 +18,13 @@ pub(crate) struct Agreement {
     writer: u64,
     /// This machine's own configuration, without held values.
     config: Rc<Config>,
-    own: SettingValues,
-    held: SettingValues,
+    own: ComparedSettings,
+    held: ComparedSettings,
     /// The predecessor's users. They are in effect while `held` contains [`USERS`].
     held_users: Users,
     accepted: OrderedMap<String, [String; 2]>,
     /// The standby's settings, as it last reported them. Empty: the standby was not heard, or its version reports none.
-    standby: SettingValues,
+    standby: ComparedSettings,
     /// See [`SettingsFile::partner`].
     partner: Vec<String>,
 }
@@ -32,16 +32,16 @@ pub(crate) struct Agreement {
 impl Agreement {
     /// Builds the agreement when a primary starts. `file`: the settings that the last primary stored. `heard`: those
     /// that it last sent on the link, which are newer if it had lost the store.
-    pub(super) fn new(config: Rc<Config>, writer: u64, file: SettingsFile, heard: SettingValues) -> Agreement {
+    pub(super) fn new(config: Rc<Config>, writer: u64, file: SettingsFile, heard: ComparedSettings) -> Agreement {
         let SettingsFile { writer: last_writer, mut values, held, accepted, users, partner } = file;
         let mut agreement = Agreement {
             writer,
             own: compared::values_of(&config),
             config,
-            held: SettingValues::new(),
+            held: ComparedSettings::new(),
             held_users: users,
             accepted,
-            standby: SettingValues::new(),
+            standby: ComparedSettings::new(),
             partner: if last_writer == writer { partner } else { Vec::new() },
         };
         if last_writer == writer {
@@ -56,7 +56,7 @@ impl Agreement {
 
     /// Holds each of `values` that keeps more than the value in effect, unless the operator has accepted that
     /// difference.
-    fn hold(&mut self, values: SettingValues) {
+    fn hold(&mut self, values: ComparedSettings) {
         let in_effect = self.values();
         for (name, value) in values {
             if protection::must_hold(&in_effect, &name, &value) && !self.is_accepted(&name, &value) {
@@ -88,11 +88,11 @@ impl Agreement {
     }
 
     /// The values that are in effect.
-    pub(super) fn values(&self) -> SettingValues {
+    pub(super) fn values(&self) -> ComparedSettings {
         self.own.clone().into_iter().chain(self.held.clone()).collect()
     }
 
-    pub(super) fn held(&self) -> &SettingValues {
+    pub(super) fn held(&self) -> &ComparedSettings {
         &self.held
     }
 
@@ -145,7 +145,7 @@ impl Agreement {
     }
 
     /// Records the standby's current settings, and stops holding each setting on which both machines now agree.
-    pub(super) fn compare(&mut self, standby: SettingValues) {
+    pub(super) fn compare(&mut self, standby: ComparedSettings) {
         self.standby = standby;
         for (name, own) in &self.own {
             if name != PASSWORDS && self.standby.get(name) == Some(own) {

@@ -5,7 +5,7 @@
 
 use crate::access::Users;
 use crate::config::{Config, ROWS};
-use crate::copies::settings_file::SettingValues;
+use crate::copies::settings_file::ComparedSettings;
 use crate::settings::{Definition, SETTINGS, Unit};
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -33,8 +33,8 @@ pub struct Difference {
     pub description: String,
 }
 
-pub(super) fn values_of(config: &Config) -> SettingValues {
-    let mut values = SettingValues::new();
+pub(super) fn values_of(config: &Config) -> ComparedSettings {
+    let mut values = ComparedSettings::new();
     for row in ROWS.iter().filter(|row| row.name != "memory") {
         values.insert(row.name.into(), (row.get)(config).to_string());
     }
@@ -56,7 +56,7 @@ pub(super) fn values_of(config: &Config) -> SettingValues {
 
 /// Marks the certificate in `values` as expired once it is, and returns whether this call has marked it. So a
 /// certificate that was renewed on one machine only is no difference until the other machine's has expired.
-pub(super) fn note_expiry(values: &mut SettingValues, config: &Config, wall_ms: i64) -> bool {
+pub(super) fn note_expiry(values: &mut ComparedSettings, config: &Config, wall_ms: i64) -> bool {
     const EXPIRED: &str = "expired";
     config.process.certificate_ends_ms.is_some_and(|end_ms| wall_ms > end_ms)
         && values.insert(CERTIFICATE.into(), EXPIRED.into()).is_none_or(|before| before != EXPIRED)
@@ -68,11 +68,11 @@ pub(super) fn name_of(row: &Definition) -> &'static str {
 }
 
 /// Renders the values for a message of the link.
-pub(super) fn render(values: &SettingValues) -> String {
+pub(super) fn render(values: &ComparedSettings) -> String {
     Vec::from_iter(values.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
 }
 
-pub(super) fn parse(text: &str) -> SettingValues {
+pub(super) fn parse(text: &str) -> ComparedSettings {
     let pairs = text.split_whitespace().filter_map(|word| word.split_once('='));
     pairs.map(|(name, value)| (name.into(), value.into())).collect()
 }

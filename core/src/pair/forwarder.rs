@@ -5,7 +5,7 @@ use super::forwarded::{ForwardedRequest, Forwarding, REQUESTS_MAX};
 use crate::api::{OperationId, Reply};
 use crate::context::Context;
 use crate::log::create::new_log_id;
-use crate::operation::{HandlerResult, Operation, Outcome, Principal, Wait, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Principal, Wait, WakeCondition};
 use crate::ordered::OrderedMap;
 use crate::units::Instant;
 use alloc::string::String;
@@ -53,7 +53,7 @@ impl Forwarder {
         if let Some(open) = self.open.get(&op.id) {
             if open.output.is_some() || is_over {
                 let output = self.open.remove(&op.id).and_then(|open| open.output);
-                return Ok(Outcome::Done(Reply::Forwarded(output.unwrap_or_default())));
+                return Ok(HandlerOutcome::Done(Reply::Forwarded(output.unwrap_or_default())));
             }
         } else if is_over || (way == LinkAvailability::Open && !self.is_offered) {
             return Err(cx.refusal());
@@ -66,7 +66,11 @@ impl Forwarder {
             let id = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a forwarded request"));
             self.open.insert(op.id, OpenRequest { id, request, deadline, output: None });
         }
-        Ok(Outcome::Wait(Wait { causes: Vec::from([WakeCondition::Topics]), deadline: Some(deadline), request: None }))
+        Ok(HandlerOutcome::Wait(Wait {
+            causes: Vec::from([WakeCondition::Topics]),
+            deadline: Some(deadline),
+            request: None,
+        }))
     }
 
     pub(super) fn take_in(&mut self, now: Instant, heard: &mut Forwarding) {

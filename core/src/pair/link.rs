@@ -10,7 +10,7 @@ use crate::access::Users;
 use crate::addresses::ClientAddresses;
 use crate::context::Context;
 use crate::copies::PairPromise;
-use crate::copies::settings_file::SettingValues;
+use crate::copies::settings_file::ComparedSettings;
 use crate::effect::FieldValue;
 use crate::event::LinkEvent;
 use crate::format::frame::LogId;
@@ -70,7 +70,7 @@ pub(crate) struct Link {
     /// See [`LinkMessage::settings`].
     pub(super) settings: String,
     /// On a standby: its own settings, from which `settings` is rendered.
-    values: SettingValues,
+    values: ComparedSettings,
     /// On a standby: its own users, which it sends to a primary that holds users.
     users: Option<Users>,
     /// The settings that differ. The primary computes this list, and the standby keeps the last one that it received.

@@ -2,7 +2,7 @@
 
 use super::compared::{CLIENT_AUTHORITIES, NONE, USERS, name_of};
 use crate::config::{Config, ROWS};
-use crate::copies::settings_file::SettingValues;
+use crate::copies::settings_file::ComparedSettings;
 use crate::settings::{MS_MAX, SETTINGS, Setting};
 use alloc::string::ToString;
 
@@ -46,7 +46,7 @@ fn safer(name: &str) -> Option<SaferDirection> {
 }
 
 /// Whether a machine with the settings `own` has to go by this value of its predecessor.
-pub(super) fn must_hold(own: &SettingValues, name: &str, value: &str) -> bool {
+pub(super) fn must_hold(own: &ComparedSettings, name: &str, value: &str) -> bool {
     let has_none = |name: &str| own.get(name).is_some_and(|own| own == NONE);
     if [USERS, CLIENT_AUTHORITIES].contains(&name) {
         return value != NONE && has_none(name) && has_none(USERS);
@@ -74,9 +74,9 @@ pub(super) fn apply(config: &mut Config, name: &str, value: &str) {
 
 /// The values to assume for a predecessor whose settings can't be read. With them no default removes a message or a
 /// commit.
-pub(super) fn keeping_all(config: &Config) -> SettingValues {
+pub(super) fn keeping_all(config: &Config) -> ComparedSettings {
     use Setting::*;
-    let mut values = SettingValues::from([("kafka-group-expiry".into(), "0".into())]);
+    let mut values = ComparedSettings::from([("kafka-group-expiry".into(), "0".into())]);
     for setting in [RetainMs, RetainBytes, RetainConsumed, OnFull, MaxDeliveries] {
         values.insert(name_of(setting.definition()).into(), "0".into());
     }

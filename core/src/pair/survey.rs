@@ -4,7 +4,7 @@ use super::link::LinkTarget;
 use super::old_mirror;
 use super::set_aside::{self, SetAsideSource, StoreAtTakeover, ends_in_store};
 use crate::copies::direct::record::{self as relay_record, StoredRecord};
-use crate::copies::{Given, HOME, ResyncError, Succession, look_at_directory, show_life, store};
+use crate::copies::{ConfiguredPlaces, HOME, ResyncError, Succession, look_at_directory, show_life, store};
 use crate::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::format::copies_file::Membership;
@@ -47,12 +47,12 @@ pub(super) enum SurveyResult {
     Refused(String),
 }
 
-pub(super) fn store_of(given: &Given) -> CopyId {
+pub(super) fn store_of(given: &ConfiguredPlaces) -> CopyId {
     CopyId(given.directories.len() as u32)
 }
 
 /// The directories that can be read, each with the content of its `copies.toml`.
-async fn directories(io: &Io, given: &Given) -> Vec<(CopyId, Option<Membership>)> {
+async fn directories(io: &Io, given: &ConfiguredPlaces) -> Vec<(CopyId, Option<Membership>)> {
     let mut found = Vec::new();
     for (copy, directory) in (0..).map(CopyId).zip(&given.directories) {
         if directory.unusable.is_none()
@@ -65,7 +65,7 @@ async fn directories(io: &Io, given: &Given) -> Vec<(CopyId, Option<Membership>)
 }
 
 /// The id of the messages in the directories. `None`: there are none.
-pub(super) async fn own_set(io: &Io, given: &Given) -> Option<LogId> {
+pub(super) async fn own_set(io: &Io, given: &ConfiguredPlaces) -> Option<LogId> {
     let found = directories(io, given).await.into_iter().filter_map(|(_, membership)| membership);
     found.filter(Membership::has_messages).max_by_key(|membership| membership.run).map(|membership| membership.set)
 }
@@ -78,7 +78,7 @@ pub(super) async fn old_primary(io: &Io) -> Option<LinkTarget> {
 }
 
 /// Fails with [`IoErrorKind::Superseded`] if the store has passed to other directories meanwhile.
-pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> IoResult<SurveyResult> {
+pub(super) async fn survey(io: &Io, given: &ConfiguredPlaces, succession: &Succession) -> IoResult<SurveyResult> {
     let store = io.on_copy(store_of(given));
     let found = directories(io, given).await;
     let with_messages = found.iter().filter_map(|(copy, it)| Some((*copy, it.filter(Membership::has_messages)?)));
@@ -164,7 +164,7 @@ pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> I
     })
 }
 
-async fn refuse_home(io: &Io, given: &Given) -> SurveyResult {
+async fn refuse_home(io: &Io, given: &ConfiguredPlaces) -> SurveyResult {
     let home = &given.directories[HOME.0 as usize];
     let reason = match &home.unusable {
         Some(reason) => reason.clone(),
@@ -177,7 +177,7 @@ async fn refuse_home(io: &Io, given: &Given) -> SurveyResult {
 /// store does not descend from a directory, or that has an unfinished repair or a later format.
 async fn find_taken(
     io: &Io,
-    given: &Given,
+    given: &ConfiguredPlaces,
     set_in_store: LogId,
     superseded: &[(CopyId, Membership)],
 ) -> IoResult<Result<Vec<StoreAtTakeover>, String>> {
@@ -253,7 +253,7 @@ pub(super) struct MirrorResult {
 /// id `set`.
 pub(super) async fn mirror(
     io: &Io,
-    given: &Given,
+    given: &ConfiguredPlaces,
     succession: &Succession,
     set: LogId,
 ) -> Result<MirrorResult, ResyncError> {

@@ -16,7 +16,7 @@ use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::dedup::LastBatch;
 use crate::log::read::{self, ReadRequest};
 use crate::log::sent;
-use crate::operation::{HandlerResult, LastBatchId, Operation, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, LastBatchId, Operation, WakeCondition};
 use crate::ordered::OrderedMap;
 use crate::units::Offset;
 use alloc::boxed::Box;
@@ -117,7 +117,7 @@ impl Partition {
             has_commits: self.name() == crate::format::layout::KAFKA_COMMITS,
         };
         if offset >= limit || bytes_max == 0 {
-            return Ok(Outcome::Done(Reply::Slice(Box::new(slice))));
+            return Ok(HandlerOutcome::Done(Reply::Slice(Box::new(slice))));
         }
         let (bytes_max, whole_frame_bytes_max) =
             if Slice::is_for_one_batch(bytes_max) { (0, reply_bytes_max) } else { (bytes_max.min(reply_bytes_max), 0) };
@@ -162,7 +162,7 @@ impl Partition {
             slice.unfiltered_bytes = if delivered.hidden.is_empty() { 0 } else { delivered.bytes };
             delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(Reply::Slice(Box::new(slice))), Err)
         });
-        Ok(Outcome::Blocking { reply_bytes: bytes_max.max(whole_frame_bytes_max) })
+        Ok(HandlerOutcome::Blocking { reply_bytes: bytes_max.max(whole_frame_bytes_max) })
     }
 
     fn read_limit(&self, cx: &Context, isolation: Isolation) -> Result<Offset, RequestError> {
@@ -202,7 +202,7 @@ impl Partition {
             return self.topic.await_confirmation(cx);
         }
         let at = |offset| {
-            Ok(Outcome::Done(Reply::Located(FoundOffset { offset: Some(offset), time_ms: None, leader_epoch })))
+            Ok(HandlerOutcome::Done(Reply::Located(FoundOffset { offset: Some(offset), time_ms: None, leader_epoch })))
         };
         let time_ms = match sought {
             OffsetQuery::Start => return at(self.log().start().0),
@@ -227,6 +227,6 @@ impl Partition {
                 leader_epoch,
             }))
         });
-        Ok(Outcome::Blocking { reply_bytes: sent::READ_BYTES })
+        Ok(HandlerOutcome::Blocking { reply_bytes: sent::READ_BYTES })
     }
 }

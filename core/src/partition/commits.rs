@@ -4,7 +4,7 @@
 //! A group of the topic that has no commit in this partition has consumed nothing of it.
 
 use super::Partition;
-use crate::api::{DeliveryCounter, GroupOffset, GroupStatus, TopicPartition};
+use crate::api::{DeliveryCounter, GroupStatus, PartitionProgress, TopicPartition};
 use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
@@ -98,10 +98,10 @@ impl Partition {
     }
 
     /// How far a group is. `place` is this partition.
-    pub(crate) fn group_offset(&self, group: &str, place: TopicPartition) -> GroupOffset {
+    pub(crate) fn group_offset(&self, group: &str, place: TopicPartition) -> PartitionProgress {
         let (log, commit) = (self.log(), self.commit_of(group));
         let next = commit.map_or(log.start(), |commit| self.commits.last_gap.get().skip(Offset(commit.position())));
-        GroupOffset {
+        PartitionProgress {
             place,
             // Clients take a negative offset for no commit.
             committed: commit.and_then(|commit| commit.offset.try_into().ok()),

@@ -20,7 +20,7 @@ use crate::api::OperationId;
 use crate::effect::ConnectionId;
 use crate::log::count::LastGap;
 use crate::log::read::Hint;
-use crate::log::storage::{Requester, Sharing};
+use crate::log::storage::{CommitRequester, Sharing};
 use crate::operation::{BlockReason, Caller, Consumer};
 use crate::units::{Instant, Offset};
 use alloc::collections::VecDeque;
@@ -29,7 +29,7 @@ use alloc::vec::Vec;
 
 /// The consumer that holds the group.
 #[derive(Debug)]
-pub(super) struct Holder {
+pub(super) struct GroupHolder {
     pub(super) consumer: Consumer,
     /// The connection on which it has used the group last.
     pub(super) caller: Caller,
@@ -44,7 +44,7 @@ pub(super) struct Holder {
     refused_transactions: u64,
 }
 
-impl Holder {
+impl GroupHolder {
     /// All messages below this offset were sent to it.
     pub(super) fn delivered(&self) -> Offset {
         self.next
@@ -85,15 +85,15 @@ impl ReplacementReason {
 
 /// A replacement of the offset file, waiting or in progress.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Replacement {
+pub(super) struct OffsetFileReplacement {
     offset: Offset,
     pub(super) purpose: ReplacementReason,
-    pub(super) waiters: Vec<Requester>,
+    pub(super) waiters: Vec<CommitRequester>,
 }
 
 /// An ordered consumer group.
 #[derive(Debug, Default)]
-pub(super) struct Group {
+pub(super) struct OrderedGroup {
     /// The address of the client that has made it since the start. Empty: none.
     maker: String,
     /// Everything below this offset is acknowledged. This is stored on the disk.
@@ -113,20 +113,20 @@ pub(super) struct Group {
     pub(super) last_gap: LastGap,
     /// When it has delivered last, among the partitions of its topic (`rotation.rs`).
     pub(super) last_turn: u64,
-    holder: Option<Holder>,
-    running: Option<Replacement>,
-    wished: VecDeque<Replacement>,
+    holder: Option<GroupHolder>,
+    running: Option<OffsetFileReplacement>,
+    wished: VecDeque<OffsetFileReplacement>,
 }
 
-impl Group {
+impl OrderedGroup {
     /// A group that a client at this address has made.
-    pub(super) fn new(maker: String) -> Group {
-        Group { maker, ..Group::default() }
+    pub(super) fn new(maker: String) -> OrderedGroup {
+        OrderedGroup { maker, ..OrderedGroup::default() }
     }
 
     /// A group whose committed offset came from its file.
-    pub(super) fn recovered(committed: Offset) -> Group {
-        Group { committed, in_file: Some(committed), ..Group::default() }
+    pub(super) fn recovered(committed: Offset) -> OrderedGroup {
+        OrderedGroup { committed, in_file: Some(committed), ..OrderedGroup::default() }
     }
 
     pub(super) fn maker(&self) -> &str {
@@ -194,14 +194,14 @@ impl Group {
     }
 
     /// Such an ACK needs a replacement after all. It came before any SEEK that waits.
-    pub(super) fn wish_instead(&mut self, offset: Offset, waiters: Vec<Requester>) {
+    pub(super) fn wish_instead(&mut self, offset: Offset, waiters: Vec<CommitRequester>) {
         self.end_promise();
         match self.wished.front_mut().filter(|first| first.purpose == ReplacementReason::Ack) {
             Some(first) => {
                 first.offset = first.offset.max(offset);
                 first.waiters.extend(waiters);
             }
-            None => self.wished.push_front(Replacement { offset, purpose: ReplacementReason::Ack, waiters }),
+            None => self.wished.push_front(OffsetFileReplacement { offset, purpose: ReplacementReason::Ack, waiters }),
         }
     }
 
@@ -212,7 +212,7 @@ impl Group {
     }
 
     /// Takes that one out, because the checkpoint has failed.
-    pub(super) fn give_up_next(&mut self) -> Replacement {
+    pub(super) fn give_up_next(&mut self) -> OffsetFileReplacement {
         self.wished.pop_front().expect("it needs a checkpoint")
     }
 
@@ -233,12 +233,12 @@ impl Group {
         !self.has_file() && !self.needs_file && self.holder.is_none() && self.is_settled()
     }
 
-    pub(super) fn holder(&self) -> Option<&Holder> {
+    pub(super) fn holder(&self) -> Option<&GroupHolder> {
         self.holder.as_ref()
     }
 
     /// The state of this consumer, if it holds the group.
-    pub(super) fn holder_mut(&mut self, consumer: &Consumer) -> Option<&mut Holder> {
+    pub(super) fn holder_mut(&mut self, consumer: &Consumer) -> Option<&mut GroupHolder> {
         self.holder.as_mut().filter(|holder| holder.consumer == *consumer)
     }
 
@@ -246,7 +246,8 @@ impl Group {
         assert!(self.holder.is_none(), "one consumer at a time holds a group (P6)");
         let (consumer, caller) = (caller.consumer(), caller.clone());
         let (next, refused_transactions) = (self.committed, caller.usage().refused_transactions);
-        self.holder = Some(Holder { consumer, caller, fetch: None, active, next, hint: None, refused_transactions });
+        self.holder =
+            Some(GroupHolder { consumer, caller, fetch: None, active, next, hint: None, refused_transactions });
     }
 
     /// Call this before a FETCH, and not at the refusal: until then the holder can repeat its transaction.
@@ -262,13 +263,13 @@ impl Group {
         }
     }
 
-    pub(super) fn release(&mut self) -> Option<Holder> {
+    pub(super) fn release(&mut self) -> Option<GroupHolder> {
         self.holder.take()
     }
 
     /// Whether the holder waits for messages here, or one of its requests is running. Then it is not idle.
     pub(super) fn is_in_use(&self) -> bool {
-        let is_busy = |holder: &Holder| {
+        let is_busy = |holder: &GroupHolder| {
             holder.caller.has(BlockReason::Running)
                 || holder.fetch.is_some_and(|fetch| holder.caller.is_blocked_by(fetch))
         };
@@ -292,7 +293,7 @@ impl Group {
     }
 
     /// Asks for a replacement. ACKs are combined, but an ACK that comes after a SEEK is stored after it.
-    pub(super) fn wish(&mut self, purpose: ReplacementReason, offset: Offset, waiter: Requester) {
+    pub(super) fn wish(&mut self, purpose: ReplacementReason, offset: Offset, waiter: CommitRequester) {
         match self
             .wished
             .back_mut()
@@ -302,7 +303,7 @@ impl Group {
                 last.offset = last.offset.max(offset);
                 last.waiters.push(waiter);
             }
-            None => self.wished.push_back(Replacement { offset, purpose, waiters: Vec::from([waiter]) }),
+            None => self.wished.push_back(OffsetFileReplacement { offset, purpose, waiters: Vec::from([waiter]) }),
         }
     }
 
@@ -313,7 +314,11 @@ impl Group {
         }
         let may_move_back = self.promised.0 == 0 && !self.needs_checkpoint(sharing);
         let mut next = match self.due {
-            Some(_) => Replacement { offset: self.committed, purpose: ReplacementReason::CatchUp, waiters: Vec::new() },
+            Some(_) => OffsetFileReplacement {
+                offset: self.committed,
+                purpose: ReplacementReason::CatchUp,
+                waiters: Vec::new(),
+            },
             None => self.wished.pop_front_if(|next| may_move_back || !next.purpose.moves_back())?,
         };
         if next.purpose == ReplacementReason::Ack {
@@ -325,7 +330,7 @@ impl Group {
     }
 
     /// The replacement is on the disk, and its directory is forced.
-    pub(super) fn stored(&mut self) -> Replacement {
+    pub(super) fn stored(&mut self) -> OffsetFileReplacement {
         let done = self.running.take().expect("a replacement was under way");
         self.in_file = (done.purpose != ReplacementReason::Delete).then_some(done.offset);
         (self.needs_file, self.has_placeholder) = (false, false);
@@ -352,7 +357,7 @@ impl Group {
     }
 
     /// The replacement has failed because the disk is full. The old offset stays.
-    pub(super) fn refused(&mut self) -> Replacement {
+    pub(super) fn refused(&mut self) -> OffsetFileReplacement {
         let failed = self.running.take().expect("a replacement was under way");
         self.due.take_if(|_| failed.purpose == ReplacementReason::CatchUp);
         failed

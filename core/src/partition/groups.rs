@@ -4,7 +4,7 @@
 //! A client that gives its name keeps the groups that it holds when its connection ends. A group would stay with a name
 //! for ever, so it is freed when the name has not used it for a while.
 
-use super::cursor::{Group, Holder, ReplacementReason};
+use super::cursor::{GroupHolder, OrderedGroup, ReplacementReason};
 use super::group_file::OffsetFileWrite;
 use super::topic::{PartitionState, report_damage};
 use crate::api::{GroupStatus, Level, Reply, SeekTo, command};
@@ -16,8 +16,8 @@ use crate::effect::{ConnectionId, IoError};
 use crate::error::{Code, RequestError};
 use crate::io::{StorageError, TaskId, TaskOwner};
 use crate::log::read::{self, ReadRequest, ReadResult};
-use crate::log::storage::{Ack, Requester};
-use crate::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, ReplyAt, WakeCondition};
+use crate::log::storage::{Ack, CommitRequester};
+use crate::operation::{Caller, Consumer, HandlerOutcome, HandlerResult, Operation, ReplyAt, WakeCondition};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::units::Offset;
 use alloc::boxed::Box;
@@ -31,7 +31,7 @@ const ATTEMPTS_MAX: u32 = 4;
 
 /// All ordered groups of a partition.
 pub(super) struct Groups {
-    by_name: OrderedMap<String, Group>,
+    by_name: OrderedMap<String, OrderedGroup>,
     /// Those that named consumers hold, or have held until recently. While there are any, [`Timer::Holds`] is set.
     held_by_name: OrderedSet<String>,
     /// Commits that have found no room, and wait for space that the broker is about to free.
@@ -71,7 +71,10 @@ impl Groups {
     /// `committed`: what the offset files say.
     pub(super) fn new(topic: &PartitionState, committed: Vec<(String, u64)>) -> Groups {
         Groups {
-            by_name: committed.into_iter().map(|(name, offset)| (name, Group::recovered(Offset(offset)))).collect(),
+            by_name: committed
+                .into_iter()
+                .map(|(name, offset)| (name, OrderedGroup::recovered(Offset(offset))))
+                .collect(),
             held_by_name: OrderedSet::new(),
             awaiting_room: Vec::new(),
             due: OrderedSet::new(),
@@ -79,7 +82,7 @@ impl Groups {
         }
     }
 
-    pub(super) fn by_name(&self) -> &OrderedMap<String, Group> {
+    pub(super) fn by_name(&self) -> &OrderedMap<String, OrderedGroup> {
         &self.by_name
     }
 
@@ -89,11 +92,11 @@ impl Groups {
 
     /// Whether no offset file is being replaced.
     pub(super) fn are_settled(&self) -> bool {
-        self.by_name.values().all(Group::is_settled)
+        self.by_name.values().all(OrderedGroup::is_settled)
     }
 
     pub(super) fn add(&mut self, cx: &mut Context, topic: &PartitionState, name: &str, maker: &str) {
-        self.by_name.entry(name.into()).or_insert_with(|| Group::new(maker.into()));
+        self.by_name.entry(name.into()).or_insert_with(|| OrderedGroup::new(maker.into()));
         cx.recount_soon(topic.id());
     }
 
@@ -133,7 +136,7 @@ impl Groups {
 
     /// Forgets a group that has neither a file nor a holder.
     pub(super) fn forget_if_empty(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
-        if !topic.is_paused(name) && self.by_name.get(name).is_some_and(Group::is_empty) {
+        if !topic.is_paused(name) && self.by_name.get(name).is_some_and(OrderedGroup::is_empty) {
             self.by_name.remove(name);
             cx.recount_soon(topic.id());
         }
@@ -141,7 +144,7 @@ impl Groups {
 
     pub(super) fn status(&self, topic: &PartitionState) -> Vec<GroupStatus> {
         let counts = topic.log.message_counts();
-        let status = |(name, group): (&String, &Group)| GroupStatus {
+        let status = |(name, group): (&String, &OrderedGroup)| GroupStatus {
             group: name.clone(),
             committed: group.committed().0,
             lag: counts.between(group.last_gap.skip(group.committed())..topic.log.durable()),
@@ -184,7 +187,7 @@ impl Groups {
         // topics a group that only looks ends with its holder, and does not use up `--max-groups`.
         if self.by_name[name].awaits_file() && topic.log.retains_consumed() {
             self.store_for_fetch(cx, topic, name);
-            return Ok(Outcome::wait([WakeCondition::Group(topic.id())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Group(topic.id())]));
         }
         let group = self.by_name.get_mut(name).expect("just held");
         group.go_back_if_refused();
@@ -196,7 +199,12 @@ impl Groups {
             {
                 return result;
             }
-            return Ok(Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Visible(topic.id())], fetch.wait_ms));
+            return Ok(HandlerOutcome::no_messages(
+                &cx.config,
+                cx.now(),
+                [WakeCondition::Visible(topic.id())],
+                fetch.wait_ms,
+            ));
         }
         let reply_bytes = cx.reply_bytes_max();
         let wanted =
@@ -206,7 +214,7 @@ impl Groups {
             let delivered = op.caller.read(&io, &log, wanted, read::ReadOptions::default()).await;
             GroupTaskResult::Fetch { op, group, fetch, delivered }
         });
-        Ok(Outcome::Blocking { reply_bytes })
+        Ok(HandlerOutcome::Blocking { reply_bytes })
     }
 
     fn fetched(
@@ -254,7 +262,7 @@ impl Groups {
 
     /// A caller has used a group. Only that keeps the group: a consumer that hangs may still answer a PING. Returns its
     /// state, if it is the holder.
-    pub(super) fn note_active(&mut self, cx: &Context, caller: &Caller, name: &str) -> Option<&mut Holder> {
+    pub(super) fn note_active(&mut self, cx: &Context, caller: &Caller, name: &str) -> Option<&mut GroupHolder> {
         let holder = self.by_name.get_mut(name)?.holder_mut(&caller.consumer())?;
         (holder.active, holder.caller) = (cx.now(), caller.clone());
         Some(holder)
@@ -330,7 +338,7 @@ impl Groups {
     pub(super) fn free_idle(&mut self, cx: &mut Context, topic: &PartitionState) {
         for name in mem::take(&mut self.held_by_name) {
             let Some(group) = self.by_name.get_mut(&name) else { continue };
-            let Some(Holder { consumer: Consumer::Named(_), active, .. }) = group.holder() else { continue };
+            let Some(GroupHolder { consumer: Consumer::Named(_), active, .. }) = group.holder() else { continue };
             if group.is_in_use() || cx.now().ms_since(*active) < cx.config.group_idle_ms {
                 self.watch_named(cx, topic, name);
             } else {
@@ -352,16 +360,16 @@ impl Groups {
         level: Option<Level>,
     ) -> HandlerResult {
         let delivered = self.note_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
-        let committed = self.by_name.get(name).map_or(Offset(0), Group::committed);
+        let committed = self.by_name.get(name).map_or(Offset(0), OrderedGroup::committed);
         if offset < committed {
             cx.answer_at(level, ReplyAt::acked(op.id, committed));
-            return Ok(Outcome::Pending);
+            return Ok(HandlerOutcome::Pending);
         }
         let consumer = op.caller.consumer();
         if offset >= delivered {
             return Err(not_delivered(op, name, offset, committed));
         }
-        let (group, requester) = (&self.by_name[name], Requester { operation: op.id, level });
+        let (group, requester) = (&self.by_name[name], CommitRequester { operation: op.id, level });
         if topic.log.storage().sharing.is_open() && group.has_file() && !group.is_moving_back() {
             let ack = Ack { partition: topic.id(), group: name.into(), offset: offset + 1, requester: Some(requester) };
             self.promise(&ack);
@@ -372,7 +380,7 @@ impl Groups {
             self.wish(cx, topic, name, ReplacementReason::Ack, offset + 1, requester);
         }
         // The next FETCH of a named consumer starts at the committed offset, so that must be stored first.
-        Ok(if matches!(consumer, Consumer::Named(_)) { Outcome::BLOCKING } else { Outcome::Pending })
+        Ok(if matches!(consumer, Consumer::Named(_)) { HandlerOutcome::BLOCKING } else { HandlerOutcome::Pending })
     }
 
     /// The group must exist. The SEEK blocks, because a FETCH after it must start at the new offset.
@@ -399,12 +407,12 @@ impl Groups {
                         found: read::find_time(io, log, time_ms, limit.0).await.map(Offset),
                     }
                 });
-                return Ok(Outcome::BLOCKING);
+                return Ok(HandlerOutcome::BLOCKING);
             }
         };
         let offset = offset.inspect_err(|_| self.forget_if_empty(cx, topic, name))?;
-        self.wish(cx, topic, name, ReplacementReason::Seek, offset, Requester { operation: op.id, level: None });
-        Ok(Outcome::BLOCKING)
+        self.wish(cx, topic, name, ReplacementReason::Seek, offset, CommitRequester { operation: op.id, level: None });
+        Ok(HandlerOutcome::BLOCKING)
     }
 
     fn searched(
@@ -418,9 +426,14 @@ impl Groups {
         if op.caller.is_connected() {
             // Another connection may have become the holder during the search.
             match found.and_then(|offset| self.take_from_other(cx, topic, &op.caller, name).map(|()| offset)) {
-                Ok(to) => {
-                    self.wish(cx, topic, name, ReplacementReason::Seek, to, Requester { operation: op.id, level: None })
-                }
+                Ok(to) => self.wish(
+                    cx,
+                    topic,
+                    name,
+                    ReplacementReason::Seek,
+                    to,
+                    CommitRequester { operation: op.id, level: None },
+                ),
                 Err(error) => cx.outbox.refuse(op.id, error),
             }
         }
@@ -441,8 +454,15 @@ impl Groups {
             return Err(RequestError::new(Code::NoGroup, message));
         }
         self.take_from_other(cx, topic, &op.caller, name)?;
-        self.wish(cx, topic, name, ReplacementReason::Delete, Offset(0), Requester { operation: op.id, level: None });
-        Ok(Outcome::BLOCKING)
+        self.wish(
+            cx,
+            topic,
+            name,
+            ReplacementReason::Delete,
+            Offset(0),
+            CommitRequester { operation: op.id, level: None },
+        );
+        Ok(HandlerOutcome::BLOCKING)
     }
 
     // ---- the commit log ----
@@ -458,7 +478,7 @@ impl Groups {
         (offset, earlier): (Offset, Offset),
     ) -> Result<Result<Ack, WakeCondition>, RequestError> {
         let delivered = self.note_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
-        let acknowledged = self.by_name.get(name).map_or(Offset(0), Group::acknowledged);
+        let acknowledged = self.by_name.get(name).map_or(Offset(0), OrderedGroup::acknowledged);
         if offset < acknowledged.max(earlier) {
             let message = format!("offset {offset} is acknowledged in group {name} already; FETCH what comes next");
             return Err(RequestError::new(Code::NotDelivered, message));
@@ -482,7 +502,7 @@ impl Groups {
     pub(super) fn acknowledged(&mut self, cx: &mut Context, topic: &PartitionState, ack: Ack, record: Offset) {
         let group = self.by_name.get_mut(&ack.group).expect("a group with a file is kept");
         group.recorded(ack.offset, record);
-        if let Some(Requester { operation, level }) = ack.requester {
+        if let Some(CommitRequester { operation, level }) = ack.requester {
             cx.answer_at(level, ReplyAt::acked(operation, group.committed()));
         }
         if !group.is_settled() {
@@ -500,7 +520,7 @@ impl Groups {
 
     /// Begins to replace the files that lack what the commit log has.
     pub(super) fn write_all(&mut self, cx: &mut Context, topic: &PartitionState) {
-        for name in self.names_if(Group::is_unwritten) {
+        for name in self.names_if(OrderedGroup::is_unwritten) {
             self.catch_up(cx, topic, name);
         }
     }
@@ -517,7 +537,7 @@ impl Groups {
 
     /// Begins the SEEKs and DELETEs that have waited for a checkpoint. Unless it `has_freed`, the disk is full.
     pub(super) fn checkpoint_ended(&mut self, cx: &mut Context, topic: &PartitionState, has_freed: bool) {
-        for name in self.names_if(Group::is_moving_back) {
+        for name in self.names_if(OrderedGroup::is_moving_back) {
             let group = self.by_name.get_mut(&name).expect("it was just seen");
             while !has_freed && group.needs_checkpoint(&topic.log.storage().sharing) {
                 for waiter in group.give_up_next().waiters {
@@ -530,7 +550,7 @@ impl Groups {
         cx.recount_soon(topic.id());
     }
 
-    fn names_if(&self, is_wanted: fn(&Group) -> bool) -> Vec<String> {
+    fn names_if(&self, is_wanted: fn(&OrderedGroup) -> bool) -> Vec<String> {
         self.by_name.iter().filter(|(_, group)| is_wanted(group)).map(|(name, _)| name.clone()).collect()
     }
 
@@ -543,7 +563,7 @@ impl Groups {
         name: &str,
         purpose: ReplacementReason,
         offset: Offset,
-        waiter: Requester,
+        waiter: CommitRequester,
     ) {
         // It can have been forgotten during a search by time.
         self.add(cx, topic, name, "");
@@ -630,7 +650,7 @@ impl Groups {
         }
         cx.recount_soon(topic.id());
         topic.log.check_retention(cx);
-        for Requester { operation, level } in done.waiters {
+        for CommitRequester { operation, level } in done.waiters {
             match done.purpose {
                 _ if full.is_some() => cx.outbox.refuse(operation, no_room(name, committed)),
                 ReplacementReason::Ack | ReplacementReason::CatchUp => {
@@ -665,7 +685,7 @@ fn no_room(name: &str, committed: Offset) -> RequestError {
 }
 
 /// Takes a group from a holder that is still connected.
-fn release(topic: &PartitionState, name: &str, group: &mut Group) {
+fn release(topic: &PartitionState, name: &str, group: &mut OrderedGroup) {
     if let Some(holder) = group.release() {
         holder.caller.usage().forget_group(topic.id(), name);
     }

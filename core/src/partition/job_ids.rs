@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::producers::{Id, is_of_text};
 use crate::io::{LogKey, PartitionId};
-use crate::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;
@@ -107,7 +107,7 @@ impl Partition {
     pub(super) fn cancel(&mut self, cx: &mut Context, op: &Operation, queue: &str, jobs: &[u64]) -> HandlerResult {
         let (queue, topic) = self.queue(queue)?;
         let outcome = queue.cancel(cx, topic, op, jobs.iter().copied().map(Offset).collect())?;
-        if !matches!(outcome, Outcome::Pending) {
+        if !matches!(outcome, HandlerOutcome::Pending) {
             return Ok(outcome);
         }
         let mut publishes = Vec::from_iter(jobs.iter().flat_map(|job| topic.log.text_ids_within(*job..*job + 1)));

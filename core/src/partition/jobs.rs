@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::features::FrameFeatures;
 use crate::format::names;
-use crate::operation::{Consumer, Operation, Outcome, Wait, WakeCondition};
+use crate::operation::{Consumer, HandlerOutcome, Operation, Wait, WakeCondition};
 use crate::partition::{NotPublished, Publisher};
 use crate::units::Offset;
 use alloc::format;
@@ -26,27 +26,31 @@ impl Partition {
         cx: &mut Context,
         op: &Operation,
         command: &JobsCommand,
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         match command {
             JobsCommand::Republish { publish } => self.append(cx, op, publish, Publisher::Retry),
             JobsCommand::DeliversAlone { queue, own } => {
                 let own = own.as_ref().map(|(name, from)| (Consumer::Named(op.caller.full_name(name)), Offset(*from)));
                 let (queue, topic) = self.queue(&names::folder(queue))?;
-                Ok(Outcome::Done(Reply::DeliversAlone(queue.delivers_alone(cx, topic, own))))
+                Ok(HandlerOutcome::Done(Reply::DeliversAlone(queue.delivers_alone(cx, topic, own))))
             }
-            JobsCommand::Outranks { .. } if self.priority().is_none() => Ok(Outcome::Done(Reply::Outranks(None))),
+            JobsCommand::Outranks { .. } if self.priority().is_none() => {
+                Ok(HandlerOutcome::Done(Reply::Outranks(None)))
+            }
             JobsCommand::Outranks { queue } => {
                 let queue = &*names::folder(queue);
                 let has_job = self.has_job(cx, queue);
                 let search = self.search_for_jobs(queue).filter(|_| !has_job);
-                Ok(search.map_or(Outcome::Done(Reply::Outranks(Some(has_job))), |cause| Outcome::wait([cause])))
+                Ok(search.map_or(HandlerOutcome::Done(Reply::Outranks(Some(has_job))), |cause| {
+                    HandlerOutcome::wait([cause])
+                }))
             }
             JobsCommand::AwaitDeadLetters => {
                 let deadline = Some(op.received.after_ms(DEAD_LETTERS_WAIT_MS)).filter(|at| cx.now() < *at);
                 if deadline.is_none() || !self.queues.by_name().any(|queue| queue.has_dying(op.received)) {
-                    return Ok(Outcome::Done(Reply::Done));
+                    return Ok(HandlerOutcome::Done(Reply::Done));
                 }
-                Ok(Outcome::Wait(Wait {
+                Ok(HandlerOutcome::Wait(Wait {
                     causes: [WakeCondition::DeadLetter(self.id())].into(),
                     deadline,
                     request: None,
@@ -59,16 +63,16 @@ impl Partition {
                 }
                 cx.io.spend(self.queues.len() as u64 * meter::TOPIC);
                 let queues = self.queues.by_name().map(|queue| queue.locate(cx, &self.topic, Offset(*offset)));
-                Ok(Outcome::Done(Reply::JobInQueues(queues.collect())))
+                Ok(HandlerOutcome::Done(Reply::JobInQueues(queues.collect())))
             }
             JobsCommand::FindId { id } => {
                 let offsets = self.log().known_id(*id).map(|first| first.offset..first.offset + u64::from(first.count));
-                Ok(Outcome::Done(Reply::Offsets(offsets.unwrap_or_default())))
+                Ok(HandlerOutcome::Done(Reply::Offsets(offsets.unwrap_or_default())))
             }
             JobsCommand::FindIdTexts => {
                 let has_any = cx.io.features().contains(FrameFeatures::ID_TEXTS);
                 let offsets = if has_any { self.log().start().0..self.log().stable().0 } else { 0..0 };
-                Ok(Outcome::Done(Reply::Offsets(offsets)))
+                Ok(HandlerOutcome::Done(Reply::Offsets(offsets)))
             }
             JobsCommand::NoteRetried { queue, jobs } => {
                 let (queue, topic) = self.queue(&names::folder(queue))?;

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::{layout, names};
 use crate::io::PartitionId;
-use crate::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::ordered::OrderedMap;
 use crate::topic::Topic;
 use crate::units::Offset;
@@ -25,13 +25,13 @@ pub(super) const FILES_AT_ONCE: usize = 32;
 /// See the module. It is valid until the next operation.
 pub(crate) struct LogSet {
     /// At first in the order of their indexes.
-    pub(super) members: Vec<Member>,
+    pub(super) members: Vec<LogSetMember>,
     /// Dead-letter logs are created on demand, so there may be none, and more can follow at any time.
     pub(super) is_of_dead_letters: bool,
     pub(super) has_priorities: bool,
 }
 
-pub(super) struct Member {
+pub(super) struct LogSetMember {
     pub(super) index: u32,
     /// The error is the name of a log that is quarantined or missing.
     pub(super) id: Result<PartitionId, String>,
@@ -76,7 +76,7 @@ impl LogSet {
         op: &Operation,
         group: &str,
         wait_ms: u64,
-    ) -> Option<Outcome> {
+    ) -> Option<HandlerOutcome> {
         let queues = || self.served(partitions).filter_map(|it| Some((it.queues.find(group)?, &it.topic)));
         let worker = op.caller.usage().worker;
         queues().find(|(queue, topic)| queue.has_lone_jobs() || queue.is_lone_job_due(cx, topic, worker, false))?;
@@ -100,7 +100,7 @@ impl LogSet {
     }
 }
 
-impl Member {
+impl LogSetMember {
     pub(super) fn name(&self, partitions: &Partitions) -> PartitionName {
         let name = match &self.id {
             Ok(id) => partitions.get(*id).expect("it is in the set").full_name(),
@@ -113,10 +113,10 @@ impl Member {
 impl Partitions {
     /// `None`: the name stands for one log, or for none.
     pub(crate) fn log_set(&self, name: &str) -> Option<LogSet> {
-        let member = |name: String, index| Member { index, id: self.named(&name).map(Partition::id).ok_or(name) };
+        let member = |name: String, index| LogSetMember { index, id: self.named(&name).map(Partition::id).ok_or(name) };
         if let Some(topic) = self.topics.named(name) {
             let id = |index| topic.partition(index).ok_or_else(|| names::partition(name, index));
-            let members = (0..topic.count()).map(|index| Member { index, id: id(index) }).collect();
+            let members = (0..topic.count()).map(|index| LogSetMember { index, id: id(index) }).collect();
             let has_priorities = topic.description().priorities() > 0;
             return Some(LogSet { members, is_of_dead_letters: false, has_priorities });
         }
@@ -191,7 +191,7 @@ impl Partitions {
         cx: &mut Context,
         set: &LogSet,
         group: &str,
-    ) -> Result<Option<Outcome>, RequestError> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         if let Some(name) = set.members.iter().find_map(|member| member.id.as_ref().err()) {
             return Err(self.missing(name));
         }
@@ -201,7 +201,7 @@ impl Partitions {
                 return Ok(Some(partition.end_of_growth()));
             }
             if partition.queues.is_being_created(group) {
-                return Ok(Some(Outcome::wait([WakeCondition::Queue(partition.id(), group.into())])));
+                return Ok(Some(HandlerOutcome::wait([WakeCondition::Queue(partition.id(), group.into())])));
             }
         }
         if let Some(wait) = self.clear_topic_begins(cx, set, group) {
@@ -222,7 +222,12 @@ impl Partitions {
     }
 
     /// The wait that has to come before a work queue is deleted in this one log.
-    pub(crate) fn prepare_queue_deletion(&mut self, cx: &mut Context, log: &str, group: &str) -> Option<Outcome> {
+    pub(crate) fn prepare_queue_deletion(
+        &mut self,
+        cx: &mut Context,
+        log: &str,
+        group: &str,
+    ) -> Option<HandlerOutcome> {
         let can_delete = |it: &&Partition| it.queues.has(group) && it.stands_for_several(log).is_none();
         let set = self.log_set(self.named(log).filter(can_delete)?.topic_name())?;
         self.clear_topic_begins(cx, &set, group)
@@ -233,7 +238,7 @@ impl Partitions {
     ///
     /// Crash story: power was lost when some partitions had deleted the queue. The next RESERVE took that for an
     /// interrupted creation, created the queue there again, and delivered finished jobs.
-    fn clear_topic_begins(&mut self, cx: &mut Context, set: &LogSet, group: &str) -> Option<Outcome> {
+    fn clear_topic_begins(&mut self, cx: &mut Context, set: &LogSet, group: &str) -> Option<HandlerOutcome> {
         cx.io.spend(set.members.len() as u64 * meter::TOPIC);
         let mut causes = Vec::new();
         for id in set.ids() {
@@ -247,7 +252,7 @@ impl Partitions {
                 break;
             }
         }
-        causes.pop().map(|cause| Outcome::wait([cause]))
+        causes.pop().map(|cause| HandlerOutcome::wait([cause]))
     }
 
     /// Begins to create a work queue in all logs of a set, and answers with its [`QueueScope`]. One that only some
@@ -265,7 +270,7 @@ impl Partitions {
         cx.io.spend(set.members.len() as u64 * meter::TOPIC);
         let folder = &*names::folder(&queue.name);
         if let Some(changing) = set.served(self).filter(|partition| partition.queues.is_changing(folder)).last() {
-            return Ok(Outcome::wait([WakeCondition::Queue(changing.id(), folder.into())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Queue(changing.id(), folder.into())]));
         }
         if let Some(growing) = set.served(self).find(|it| it.topic.is_growing && !it.queues.has(folder)) {
             return Ok(growing.end_of_growth());
@@ -328,7 +333,7 @@ impl Partitions {
             partition.queues.create(cx, &partition.topic, op, &queue.name, creation, false);
             new_logs.insert(partition.full_name().into(), begins.0);
         }
-        Ok(Outcome::Done(Reply::QueueScope(Box::new(QueueScope { logs, new_logs }))))
+        Ok(HandlerOutcome::Done(Reply::QueueScope(Box::new(QueueScope { logs, new_logs }))))
     }
 
     /// After a start, shows the paused groups that have no file. A pause is not theirs if any log of the set has such a
@@ -357,7 +362,7 @@ impl Partitions {
         set: &LogSet,
         group: &str,
         lacking: &[(PartitionId, Offset)],
-    ) -> Result<Option<Outcome>, RequestError> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         let is_running = |partition: &Partition| partition.queues.has(group) && !partition.will_be_paused(group);
         if !set.has_queue(self, group) || set.served(self).any(is_running) {
             return Ok(None);
@@ -370,6 +375,6 @@ impl Partitions {
                 causes.push(WakeCondition::Queue(*id, group.into()));
             }
         }
-        Ok(causes.pop().map(|cause| Outcome::wait([cause])))
+        Ok(causes.pop().map(|cause| HandlerOutcome::wait([cause])))
     }
 }

@@ -87,7 +87,7 @@ use crate::format::topic_file::TopicToml;
 use crate::io::{IoResult, LogKey, LogWork, PartitionId, TaskId, TaskOwner};
 use crate::log::rules::Rules;
 use crate::log::{Driver, LogHandle, LogProgress, defaults};
-use crate::operation::{Caller, HandlerResult, Operation, Outcome, Waiters, WakeCondition};
+use crate::operation::{Caller, HandlerOutcome, HandlerResult, Operation, Waiters, WakeCondition};
 use crate::settings::{Policy, Setting, Settings};
 use crate::units::{Instant, Offset};
 use alloc::string::String;
@@ -295,7 +295,7 @@ impl Partition {
     }
 
     /// Runs a READ that begins in this partition.
-    pub(crate) fn read(&mut self, cx: &mut Context, op: &Operation, read: ReadyRead) -> Outcome {
+    pub(crate) fn read(&mut self, cx: &mut Context, op: &Operation, read: ReadyRead) -> HandlerOutcome {
         self.reads.read(cx, &self.topic, op, read)
     }
 

@@ -13,7 +13,7 @@ use crate::log::LogHandle;
 use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::capacity::OverTotal;
 use crate::log::commit::PendingReply;
-use crate::operation::{LastBatchId, Operation, Outcome, Output, WakeCondition};
+use crate::operation::{HandlerOutcome, LastBatchId, Operation, Output, WakeCondition};
 use crate::units::Offset;
 
 /// Why a publish has no offset.
@@ -52,7 +52,7 @@ impl Partition {
         op: &Operation,
         publish: &Publish,
         publisher: Publisher<'_>,
-    ) -> Result<Outcome, NotPublished> {
+    ) -> Result<HandlerOutcome, NotPublished> {
         let (log, connection) = (self.log(), op.id.connection);
         let (level, mut usage) = (publish.level, op.caller.usage());
         let admission = match publisher {
@@ -76,7 +76,7 @@ impl Partition {
                 cx.outbox.push(op.id, Output::Duplicate);
                 (Offset(first.offset), publish.batch().map(|_| first.count))
             }
-            Admission::Wait => return Ok(Outcome::wait([WakeCondition::Room(log.key())])),
+            Admission::Wait => return Ok(HandlerOutcome::wait([WakeCondition::Room(log.key())])),
             Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
             Admission::Refused(error) => return Err(NotPublished::Refused(error)),
         };
@@ -98,7 +98,7 @@ impl Partition {
         } else {
             log.wait(awaited, offset, op.id, PendingReply::Published { batch, since: op.received, asked: level });
         }
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// Admits the batch of a Kafka producer, if it is the next one of that producer.

@@ -17,7 +17,7 @@ use crate::format::topic_file::TopicToml;
 use crate::io::{LogKey, StorageError, TaskId, TaskOwner};
 use crate::log::create::{self, new_log_id};
 use crate::log::{Driver, LogHandle, LogParts, read};
-use crate::operation::{Operation, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, Operation, WakeCondition};
 use crate::ordered::OrderedMap;
 use crate::queue_settings::QueueSettings;
 use crate::settings::Settings;
@@ -215,7 +215,7 @@ impl Queues {
         op: &Operation,
         name: &str,
         (time_ms, settings): (i64, QueueSettings),
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         let (log, limit, op, name) = (topic.log.clone(), topic.log.decided_end(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             QueueTaskResult::Search {
@@ -225,7 +225,7 @@ impl Queues {
                 found: read::find_time(io, log, time_ms, limit.0).await.map(Offset),
             }
         });
-        Outcome::BLOCKING
+        HandlerOutcome::BLOCKING
     }
 
     /// Adds an operation to a deletion that is already running. Returns false if there is none.

@@ -14,7 +14,7 @@ use crate::io::{Io, TaskId, TaskOwner};
 use crate::log::LogHandle;
 use crate::log::read::{self, Hint, ReadRequest};
 use crate::log::sent::TimeBounds;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation};
 use crate::ordered::sort_by_key;
 use crate::units::Offset;
 use alloc::boxed::Box;
@@ -156,7 +156,7 @@ impl Reads {
         topic: &PartitionState,
         op: &Operation,
         request: ReadyRead,
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         let (reply_bytes, reader) = (cx.reply_bytes_max(), op.clone());
         let in_use: Vec<Option<InUse>> = request.from.iter().map(|source| source.log.in_use()).collect();
         self.spawn(cx, topic, op, move |io| async move {
@@ -198,7 +198,7 @@ impl Reads {
                 damage => ReadTaskResult::Reply(Reply::Messages { messages, meta: request.meta }, damage),
             })
         });
-        Outcome::Blocking { reply_bytes }
+        HandlerOutcome::Blocking { reply_bytes }
     }
 
     pub(super) fn raw(
@@ -214,7 +214,7 @@ impl Reads {
         let nothing = Reply::Frames { first: offset.0, frames: None };
         let (visible, active) = (topic.visible(cx)?, topic.log.active_base());
         if offset >= active || visible < active {
-            return Ok(Outcome::Done(nothing));
+            return Ok(HandlerOutcome::Done(nothing));
         }
         let log = topic.log.clone();
         self.spawn(cx, topic, op, move |io| async move {
@@ -222,15 +222,21 @@ impl Reads {
             let frames = raw.map(|raw| Reply::Frames { first: raw.first, frames: Some((raw.range, raw.salt)) });
             Ok(ReadTaskResult::Reply(frames.unwrap_or(nothing), None))
         });
-        Ok(Outcome::BLOCKING)
+        Ok(HandlerOutcome::BLOCKING)
     }
 
-    pub(super) fn find(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, time_ms: i64) -> Outcome {
+    pub(super) fn find(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        time_ms: i64,
+    ) -> HandlerOutcome {
         let (log, limit) = (topic.log.clone(), topic.log.decided_end());
         self.spawn(cx, topic, op, move |io| async move {
             Ok(ReadTaskResult::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
         });
-        Outcome::BLOCKING
+        HandlerOutcome::BLOCKING
     }
 
     /// Answers WAITING with `listed` and then the messages among `unseen`, which count as ready.
@@ -242,11 +248,11 @@ impl Reads {
         mut listed: Vec<(u64, WaitingState)>,
         unseen: Range<u64>,
         max: u64,
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         let ready = |offset| (offset, WaitingState::Ready);
         if !topic.log.has_transactions() {
             listed.extend(unseen.map(ready).take(max as usize - listed.len()));
-            return Outcome::Done(Reply::Waiting(listed));
+            return HandlerOutcome::Done(Reply::Waiting(listed));
         }
         // Only the frames tell which of the older offsets are markers and aborted records (P24).
         let (log, caller, reply_bytes) = (topic.log.clone(), op.caller.clone(), cx.reply_bytes_max());
@@ -272,7 +278,7 @@ impl Reads {
             }
             Ok(ReadTaskResult::Reply(Reply::Waiting(listed), None))
         });
-        Outcome::Blocking { reply_bytes }
+        HandlerOutcome::Blocking { reply_bytes }
     }
 
     /// Answers with the state of the partition, its first and its last message.
@@ -288,6 +294,6 @@ impl Reads {
             let last = read::last(io, log, start.0..limit.0, reply_bytes).await;
             first.damage.or(last.damage).map_or(Ok(ReadTaskResult::Ends(first.messages, last.messages)), Err)
         });
-        Ok(Outcome::Blocking { reply_bytes })
+        Ok(HandlerOutcome::Blocking { reply_bytes })
     }
 }

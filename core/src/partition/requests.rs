@@ -14,7 +14,7 @@ use crate::context::limits::Limit;
 use crate::error::{Code, RequestError};
 use crate::format::names;
 use crate::log::memory::NEW_LOG_BYTES;
-use crate::operation::{Consumer, HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{Consumer, HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::queue_settings::QueueSettings;
 use crate::settings::Change;
 use crate::units::Offset;
@@ -121,7 +121,7 @@ impl Partition {
                 self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
             }
             QueueCommand::Configure { .. } if self.queues.is_being_created(group) => {
-                Ok(Outcome::wait([WakeCondition::Queue(self.id(), group.into())]))
+                Ok(HandlerOutcome::wait([WakeCondition::Queue(self.id(), group.into())]))
             }
             QueueCommand::Configure { ref change } => {
                 let (queue, topic) = self.queue(group)?;
@@ -206,7 +206,7 @@ impl Partition {
         settings::list(cx, &self.topic)
     }
 
-    pub(crate) fn alter(&mut self, cx: &mut Context, op: &Operation, change: &Change) -> Outcome {
+    pub(crate) fn alter(&mut self, cx: &mut Context, op: &Operation, change: &Change) -> HandlerOutcome {
         self.alterations.push(cx, &self.topic, op.id, Alteration::Settings(Box::new(*change)))
     }
 
@@ -299,7 +299,7 @@ impl Partition {
     ) -> HandlerResult {
         let name = &*names::folder(full_name);
         if self.has_group(name) {
-            return Ok(Outcome::Done(Reply::Opened { next: self.queue(name)?.0.next().0, is_new: false }));
+            return Ok(HandlerOutcome::Done(Reply::Opened { next: self.queue(name)?.0.next().0, is_new: false }));
         }
         let begins = match at {
             // Crash story: *the group above the line*. A queue must not begin above the durable watermark either.
@@ -335,15 +335,15 @@ impl Partition {
                 is_open,
             );
             if is_open {
-                return Ok(Outcome::BLOCKING);
+                return Ok(HandlerOutcome::BLOCKING);
             }
         }
-        Ok(Outcome::wait([WakeCondition::Queue(self.id(), name.into())]))
+        Ok(HandlerOutcome::wait([WakeCondition::Queue(self.id(), name.into())]))
     }
 
     fn delete_group(&mut self, cx: &mut Context, op: &Operation, name: &str) -> HandlerResult {
         if self.queues.join_deletion(name, op.id) {
-            return Ok(Outcome::Pending);
+            return Ok(HandlerOutcome::Pending);
         }
         self.check_not_paused(name)?;
         if !self.has_group(name) {
@@ -354,7 +354,7 @@ impl Partition {
         }
         self.store_note_of_deletion(cx, name, self.has_finished_jobs(name));
         self.queues.delete(cx, &mut self.topic, name, Some(op.id));
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// For a deletion. Otherwise a new group of this name would be paused, and nobody would know why.
@@ -368,11 +368,11 @@ impl Partition {
     fn pause(&mut self, cx: &mut Context, op: &Operation, name: &str, pauses: bool) -> HandlerResult {
         let topic = &self.topic;
         if self.queues.is_being_created(name) {
-            return Ok(Outcome::wait([WakeCondition::Queue(self.id(), name.into())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Queue(self.id(), name.into())]));
         }
         // The pause would outlive the group. A work queue loses its name when its deletion begins.
         if pauses && self.groups.by_name().get(name).is_some_and(|group| group.is_being_deleted()) {
-            return Ok(Outcome::wait([WakeCondition::Group(self.id())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Group(self.id())]));
         }
         if !self.has_group(name) && !topic.is_paused(name) && !self.will_be_paused(name) {
             let message = format!("topic {} has no group or work queue {name}", topic.name);
@@ -396,11 +396,11 @@ impl Partition {
     pub(crate) fn purge(&mut self, cx: &mut Context, op: &Operation, before: Offset) -> HandlerResult {
         let start = self.topic.log.start();
         if self.topic.check_durable(before)? <= start {
-            return Ok(Outcome::Done(Reply::Purged { start: start.0 }));
+            return Ok(HandlerOutcome::Done(Reply::Purged { start: start.0 }));
         }
         self.removed_jobs.purged_below = self.removed_jobs.purged_below.max(before);
         self.topic.log.want_start(cx, before, Some(op.id));
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 }
 
@@ -410,5 +410,5 @@ fn wrong_kind(group: &str, is: &str, verbs: &str) -> RequestError {
 }
 
 fn done(reply: Reply) -> HandlerResult {
-    Ok(Outcome::Done(reply))
+    Ok(HandlerOutcome::Done(reply))
 }

@@ -8,7 +8,7 @@
 //! - **A log that fails does not stop the others.** Its error takes the place of the reply without messages, when the
 //!   wait is over. So nobody takes a part of the topic for the whole.
 
-use super::cursor::Group;
+use super::cursor::OrderedGroup;
 use super::log_set::{FILES_AT_ONCE, LogSet};
 use super::{Partition, Partitions};
 use crate::api::{Awaited, GroupCommand, NewQueue, PartitionLabel, QueueCommand, Reply, Request};
@@ -16,7 +16,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::names;
-use crate::operation::{HandlerResult, Operation, Outcome, Output, Wait, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition};
 use alloc::vec::Vec;
 
 /// What the logs have answered, as long as none has delivered.
@@ -74,7 +74,7 @@ impl Partitions {
             {
                 match self.create_queue_in(cx, op, set, &NewQueue { name: name.into(), ..NewQueue::default() }) {
                     Err(error) => round.error = Some(error),
-                    Ok(Outcome::Wait(wait)) if is_new => round.unfinished.extend(wait.causes),
+                    Ok(HandlerOutcome::Wait(wait)) if is_new => round.unfinished.extend(wait.causes),
                     Ok(_) => {}
                 }
                 true
@@ -106,12 +106,12 @@ impl Partitions {
                 continue;
             }
             match partition.execute(cx, op, request, reserved) {
-                Ok(Outcome::Done(_)) => round.is_served = true,
-                Ok(Outcome::Wait(wait)) if matches!(wait.causes[..], [WakeCondition::Replicated(_)]) => {
+                Ok(HandlerOutcome::Done(_)) => round.is_served = true,
+                Ok(HandlerOutcome::Wait(wait)) if matches!(wait.causes[..], [WakeCondition::Replicated(_)]) => {
                     round.for_copies = Some(wait);
                     round.is_served = true;
                 }
-                Ok(Outcome::Wait(wait)) => {
+                Ok(HandlerOutcome::Wait(wait)) => {
                     let causes = if wait.deadline.is_some() { &mut round.causes } else { &mut round.unfinished };
                     causes.extend(wait.causes);
                     round.is_served = true;
@@ -171,8 +171,8 @@ impl Partitions {
     /// Stores an ordered group in the logs where it has no file, and returns the wait for that. Otherwise
     /// `retain-consumed` would wait for it only where it has acknowledged something (P12). After a crash in between it
     /// has got no message yet, and the next FETCH goes on.
-    fn store_group_in(&mut self, cx: &mut Context, set: &LogSet, group: &str) -> Option<Outcome> {
-        let lacks_file = |it: &&Partition| it.groups.by_name().get(group).is_some_and(Group::awaits_file);
+    fn store_group_in(&mut self, cx: &mut Context, set: &LogSet, group: &str) -> Option<HandlerOutcome> {
+        let lacks_file = |it: &&Partition| it.groups.by_name().get(group).is_some_and(OrderedGroup::awaits_file);
         let lacking: Vec<_> = set.served(self).filter(lacks_file).take(FILES_AT_ONCE).map(Partition::id).collect();
         for id in &lacking {
             let partition = self.get_mut(*id).expect("it is in the set");
@@ -181,7 +181,7 @@ impl Partitions {
             }
             partition.groups.store_for_fetch(cx, &partition.topic, group);
         }
-        lacking.last().map(|id| Outcome::wait([WakeCondition::Group(*id)]))
+        lacking.last().map(|id| HandlerOutcome::wait([WakeCondition::Group(*id)]))
     }
 
     /// Where in the set the search begins, and the number of the next delivery.
@@ -216,14 +216,14 @@ impl RotationRound {
         let is_stuck = self.error.as_ref().is_some_and(|error| !self.is_served || error.is(Code::TooManyReserved));
         let is_over = op.deadline.is_some_and(|deadline| deadline <= cx.now());
         if let Some(wait) = self.for_copies.take().filter(|_| !is_stuck && self.unfinished.is_empty()) {
-            return Ok(Outcome::Wait(wait));
+            return Ok(HandlerOutcome::Wait(wait));
         }
         if is_stuck || is_over || (wait_ms == 0 && self.unfinished.is_empty()) {
-            return self.error.map_or(Ok(Outcome::Done(Reply::no_messages())), Err);
+            return self.error.map_or(Ok(HandlerOutcome::Done(Reply::no_messages())), Err);
         }
         // One cause is enough, and each would ask all logs again.
         if wait_ms == 0 {
-            return Ok(Outcome::wait(Vec::from_iter(self.unfinished.pop())));
+            return Ok(HandlerOutcome::wait(Vec::from_iter(self.unfinished.pop())));
         }
         // For the same reason it does not wait for each log that is creating the queue.
         self.unfinished.reverse();
@@ -231,6 +231,6 @@ impl RotationRound {
             .dedup_by(|one, other| matches!((one, other), (WakeCondition::Queue(..), WakeCondition::Queue(..))));
         self.causes.append(&mut self.unfinished);
         self.causes.push(if set.is_of_dead_letters { WakeCondition::Topics } else { WakeCondition::Rotation });
-        Ok(Outcome::no_messages(&cx.config, cx.now(), self.causes, wait_ms))
+        Ok(HandlerOutcome::no_messages(&cx.config, cx.now(), self.causes, wait_ms))
     }
 }

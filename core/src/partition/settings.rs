@@ -14,7 +14,7 @@ use crate::format::topic_file::{PartitionOf, TopicToml};
 use crate::io::{Io, StorageError, TaskId, TaskOwner};
 use crate::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
 use crate::log::{LogHandle, clean, defaults, files};
-use crate::operation::{Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, WakeCondition};
 use crate::settings::{Change, Setting, Settings, all_effective};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -64,7 +64,12 @@ impl Partition {
         self.topic.config()
     }
 
-    pub(crate) fn alter_configs(&mut self, cx: &mut Context, operation: OperationId, change: ConfigChange) -> Outcome {
+    pub(crate) fn alter_configs(
+        &mut self,
+        cx: &mut Context,
+        operation: OperationId,
+        change: ConfigChange,
+    ) -> HandlerOutcome {
         self.alterations.push(cx, &self.topic, operation, Alteration::KafkaConfigs(change))
     }
 
@@ -156,10 +161,10 @@ impl Alterations {
         topic: &PartitionState,
         operation: OperationId,
         alteration: Alteration,
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         self.queue.push_back((alteration, Some(operation)));
         self.store_next(cx, topic);
-        Outcome::BLOCKING
+        HandlerOutcome::BLOCKING
     }
 
     fn store_next(&mut self, cx: &mut Context, topic: &PartitionState) {

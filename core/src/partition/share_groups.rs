@@ -6,7 +6,7 @@ use crate::api::{Acknowledgement, AcquireLimits, AcquiredJobs, PartitionLabel, Q
 use crate::context::Context;
 use crate::error::{KafkaError, RequestError};
 use crate::io::LogKey;
-use crate::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, Output, WakeCondition};
+use crate::operation::{Caller, Consumer, HandlerOutcome, HandlerResult, Operation, Output, WakeCondition};
 use crate::units::{Instant, Offset};
 
 impl Partition {
@@ -46,7 +46,7 @@ impl Partition {
         queue: &str,
         partition: TopicIdPartition,
         AcquireLimits { records, bytes, wait_ms }: AcquireLimits,
-    ) -> Option<(LogKey, Outcome)> {
+    ) -> Option<(LogKey, HandlerOutcome)> {
         let queue = self.queues.named(queue)?;
         let lease_ms = queue.settings().lease_ms(cx, None);
         let request = ReserveRequest {
@@ -61,9 +61,9 @@ impl Partition {
             Ok(outcome) => outcome,
             Err(_) if queue.can_deliver(cx, &self.topic) => return None,
             // A queue at its limit delivers again when other consumers confirm.
-            Err(_) => Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Message(queue.key())], wait_ms),
+            Err(_) => HandlerOutcome::no_messages(&cx.config, cx.now(), [WakeCondition::Message(queue.key())], wait_ms),
         };
-        if let Outcome::Blocking { .. } = outcome {
+        if let HandlerOutcome::Blocking { .. } = outcome {
             let acquired = AcquiredJobs {
                 partition,
                 leader_epoch: self.topic.log.storage().leader_epoch(),
@@ -82,7 +82,7 @@ impl Partition {
         op: &Operation,
         queue: &str,
         acknowledgements: &[Acknowledgement],
-    ) -> Result<Option<Outcome>, RequestError> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         let (queue, topic) = self.queue(queue)?;
         queue.acknowledge(cx, topic, op, acknowledgements)
     }

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::names;
 use crate::log::defaults;
-use crate::operation::{Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, WakeCondition};
 use crate::ordered::OrderedSet;
 use crate::settings::{Change, Setting};
 use crate::topic::{QueueTemplate, Template};
@@ -100,7 +100,7 @@ impl Partition {
 
     /// The wait for a request that the new partitions of a growing topic would miss.
     #[inline]
-    pub(super) fn wait_for_growth(&self, request: &Request) -> Option<Outcome> {
+    pub(super) fn wait_for_growth(&self, request: &Request) -> Option<HandlerOutcome> {
         if !self.topic.is_growing {
             return None;
         }
@@ -121,7 +121,7 @@ impl Partition {
         changes_template.then(|| self.end_of_growth())
     }
 
-    pub(super) fn end_of_growth(&self) -> Outcome {
-        Outcome::wait([WakeCondition::Topic(names::folder(self.topic_name()).into())])
+    pub(super) fn end_of_growth(&self) -> HandlerOutcome {
+        HandlerOutcome::wait([WakeCondition::Topic(names::folder(self.topic_name()).into())])
     }
 }

@@ -92,13 +92,13 @@ impl Rig {
         let op = self.operation(&caller(9));
         let publish = Publish { topic: None, level, id: None, priority: 0, content };
         let outcome = self.partition.append(&mut self.cx, &op, &publish, Publisher::Client);
-        assert!(matches!(outcome, Ok(Outcome::Pending)));
+        assert!(matches!(outcome, Ok(HandlerOutcome::Pending)));
     }
 
     fn execute(&mut self, caller: &Caller, request: &Request) -> HandlerResult {
         let op = self.operation(caller);
         let outcome = self.partition.execute(&mut self.cx, &op, request, 0);
-        if let Ok(Outcome::Wait(wait)) = &outcome {
+        if let Ok(HandlerOutcome::Wait(wait)) = &outcome {
             wait.causes.iter().for_each(|cause| self.partition.wait(cause.clone(), op.id));
         }
         outcome
@@ -150,7 +150,7 @@ impl Rig {
     fn with_queue(settings: Settings) -> Rig {
         let mut rig = Rig::new(settings);
         rig.publish(Level::Durable);
-        assert!(matches!(rig.execute(&caller(9), &reserve()), Ok(Outcome::Wait(_))));
+        assert!(matches!(rig.execute(&caller(9), &reserve()), Ok(HandlerOutcome::Wait(_))));
         rig.run();
         assert_eq!(rig.retried(), [2], "the queue is there");
         rig
@@ -164,7 +164,7 @@ impl Rig {
 #[test]
 fn p3_p4_the_force_answers_the_producer_and_wakes_the_consumer() {
     let (mut rig, consumer) = (Rig::new(Settings::NONE), caller(1));
-    assert!(matches!(rig.execute(&consumer, &fetch()), Ok(Outcome::Wait(_))));
+    assert!(matches!(rig.execute(&consumer, &fetch()), Ok(HandlerOutcome::Wait(_))));
     rig.publish(Level::Written);
     rig.publish(Level::Durable);
 
@@ -177,7 +177,7 @@ fn p3_p4_the_force_answers_the_producer_and_wakes_the_consumer() {
     assert!(rig.notices.iter().any(|notice| matches!(notice, Notice::Durable(log) if log.is_of_topic())));
     assert_eq!(rig.retried(), [1]);
 
-    assert!(matches!(rig.execute(&consumer, &fetch()), Ok(Outcome::Blocking { .. })));
+    assert!(matches!(rig.execute(&consumer, &fetch()), Ok(HandlerOutcome::Blocking { .. })));
     rig.run();
     assert!(matches!(&rig.results[2], (4, Reply::Messages { messages, .. }) if messages.count() == 2));
 }
@@ -194,7 +194,7 @@ fn p6_a_group_is_free_when_its_holder_is_gone() {
 #[test]
 fn p15_a_message_that_was_read_for_a_closed_connection_was_not_delivered() {
     let (mut rig, worker) = (Rig::with_queue(Settings::NONE), caller(1));
-    assert!(matches!(rig.execute(&worker, &reserve()), Ok(Outcome::Blocking { .. })));
+    assert!(matches!(rig.execute(&worker, &reserve()), Ok(HandlerOutcome::Blocking { .. })));
     assert_eq!((rig.queue().reserved, rig.queue().ready), (1, 0));
     drop(worker);
     rig.run();

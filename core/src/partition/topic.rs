@@ -9,7 +9,7 @@ use crate::format::{layout, names};
 use crate::io::PartitionId;
 use crate::kafka_configs::{KafkaConfigs, TopicConfig};
 use crate::log::LogHandle;
-use crate::operation::{HandlerResult, Outcome, Wait, Waiters, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Wait, Waiters, WakeCondition};
 use crate::settings::{Policy, Setting, Settings};
 use crate::topic::TopicDescription;
 use crate::units::Offset;
@@ -128,7 +128,7 @@ impl PartitionState {
     pub(super) fn await_confirmation(&self, cx: &Context) -> HandlerResult {
         let deadline = cx.serving_since().map(|since| since.after_ms(cx.config.replicated_wait_ms));
         if deadline.is_some_and(|deadline| cx.now() < deadline) {
-            return Ok(Outcome::Wait(Wait {
+            return Ok(HandlerOutcome::Wait(Wait {
                 causes: [WakeCondition::Replicated(self.id())].into(),
                 deadline,
                 request: None,

@@ -43,7 +43,7 @@ use crate::format::scan::{Scan, Step};
 use crate::format::search::{Search, SearchOutcome};
 use crate::format::topic_file::{FileError, TopicToml};
 use crate::format::transaction_index::TransactionIndex;
-use crate::format::watermark::{self, Slot, Watermark};
+use crate::format::watermark::{self, Watermark, WatermarkSlot};
 use crate::format::{layout, names, offset_file};
 use crate::io::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
 use crate::io::{Io, side_by_side};
@@ -396,7 +396,8 @@ impl LogInspection {
     pub(crate) fn is_unfinished(&self) -> bool {
         // Both slots must have their first version. If one is torn, it was being written for the second time, so the
         // name was forced before.
-        let is_first = |slot: Option<Slot>| slot.is_some_and(|slot| slot.sequence == watermark::SEQUENCE_UNFINISHED);
+        let is_first =
+            |slot: Option<WatermarkSlot>| slot.is_some_and(|slot| slot.sequence == watermark::SEQUENCE_UNFINISHED);
         let first_slots = is_first(self.slots.running) && is_first(self.slots.anchored);
         let nothing_in_it = self.groups.is_empty()
             && self.queues.is_empty()
@@ -629,12 +630,12 @@ pub(super) async fn again(io: &Io, config: &Config, found: &mut LogInspection) -
 struct UnreadLog {
     log: LogInspection,
     /// `None`: its segments are not read, because it is damaged or unfinished.
-    segments: Option<Segments>,
+    segments: Option<InspectedSegments>,
     queues: Vec<UnreadLog>,
 }
 
 /// The segments of a log, from the log start on.
-struct Segments {
+struct InspectedSegments {
     /// In order. The last one is the active segment.
     listed: Vec<ListedSegment>,
     /// The first one that is read before the broker is ready.
@@ -679,7 +680,7 @@ fn window_of(name: &str, settings: &Settings, config: &Config) -> Window {
 /// segment that the `producers` file does not describe is always read.
 fn choose_what_to_read(topics: &mut [UnreadLog], bytes_max: u64) {
     let mut left = if bytes_max == 0 { u64::MAX } else { bytes_max };
-    let mut logs: Vec<&mut Segments> = topics.iter_mut().filter_map(|topic| topic.segments.as_mut()).collect();
+    let mut logs: Vec<&mut InspectedSegments> = topics.iter_mut().filter_map(|topic| topic.segments.as_mut()).collect();
     for log in &mut logs {
         let unknown = log.listed.iter().position(|segment| segment.newest_ms.is_none());
         log.read_from = unknown.unwrap_or(log.listed.len() - 1);
@@ -849,7 +850,7 @@ async fn read_metadata_files_of(io: &Io, mut topic: LogInspection) -> Result<Unr
     }
     Ok(UnreadLog {
         log: topic,
-        segments: Some(Segments { listed, read_from: 0, producers, unconfirmed, window: None }),
+        segments: Some(InspectedSegments { listed, read_from: 0, producers, unconfirmed, window: None }),
         queues: Vec::new(),
     })
 }
@@ -877,12 +878,14 @@ async fn read_segments_of(
     io: &Io,
     config: &Config,
     mut topic: LogInspection,
-    segments: Option<Segments>,
+    segments: Option<InspectedSegments>,
     redo: &RefCell<Redo>,
 ) -> Result<LogInspection, IoError> {
     topic.pending = redo.borrow_mut().take(&topic.toml.log_id);
     let is_commit_log = topic.name == layout::COMMIT_LOG;
-    let Some(Segments { listed, read_from, producers, unconfirmed, window }) = segments else { return Ok(topic) };
+    let Some(InspectedSegments { listed, read_from, producers, unconfirmed, window }) = segments else {
+        return Ok(topic);
+    };
     let (begun, before_ms) = (io.now().monotonic_ns, topic.elapsed_ms);
     let (stride, dir) = (config.index_stride_bytes, topic.dir());
     let window = match window {
@@ -979,7 +982,7 @@ async fn read_segments_of(
 
 /// Reads the slots. A slot with the id of another log is ignored.
 pub(crate) fn slots_of(bytes: &[u8], log_id: &LogId) -> Watermark {
-    let ours = |slot: &Slot| slot.log_id == *log_id && slot.start <= slot.durable;
+    let ours = |slot: &WatermarkSlot| slot.log_id == *log_id && slot.start <= slot.durable;
     let slots = Watermark::read(bytes);
     Watermark { running: slots.running.filter(ours), anchored: slots.anchored.filter(ours) }
 }

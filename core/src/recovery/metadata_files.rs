@@ -4,7 +4,7 @@ use crate::format::frame::LogId;
 use crate::format::history::Removal;
 pub(crate) use crate::format::log_file::{LogFile, MetadataFile};
 use crate::format::topic_file::TopicToml;
-use crate::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
+use crate::format::watermark::{SEQUENCE_UNFINISHED, Watermark, WatermarkSlot};
 use crate::format::{layout, names, offset_file, producers};
 use crate::io::reading::{list_with_retry, read_whole};
 use crate::io::{Io, IoResult};
@@ -130,7 +130,7 @@ pub(crate) async fn is_of_lost_growth(primary: &Io, copy: &Io, dir: &str) -> boo
 }
 
 /// The current watermark slot of a log, with its start offset and its durable watermark.
-pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<Slot> {
+pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<WatermarkSlot> {
     slots_of(&MetadataFile::Watermark.whole(io, dir, id).await?, id).current()
 }
 

@@ -8,7 +8,7 @@
 //! - A log is known by its id. So nothing reaches a new topic of the same name.
 //! - A group only moves forward, and only if it has a file. A SEEK or DELETE waits until the group has no record.
 
-use crate::format::commit_record::{self, Entry};
+use crate::format::commit_record::{self, CommitEntry};
 use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Frame, Kind, LogId, Salt};
 use crate::ordered::OrderedMap;
@@ -42,8 +42,8 @@ impl Redo {
         }
         for entry in commit_record::parse(record)? {
             match entry {
-                Entry::Frames { log, bytes } => self.0.entry(log).or_default().add(bytes),
-                Entry::Ack { log, group, offset } => {
+                CommitEntry::Frames { log, bytes } => self.0.entry(log).or_default().add(bytes),
+                CommitEntry::Ack { log, group, offset } => {
                     let committed = self.0.entry(log).or_default().groups.entry(group.into()).or_default();
                     *committed = offset.max(*committed);
                 }

@@ -23,7 +23,7 @@ use crate::config::Config;
 use crate::effect::{FieldValue, FileId, Report};
 use crate::format::frame::{self, Salt};
 use crate::format::scan::{Scan, Step};
-use crate::format::watermark::Slot;
+use crate::format::watermark::WatermarkSlot;
 use crate::format::{layout, offset_file, packed, producers};
 use crate::io::reading::read_whole;
 use crate::io::{EffectOwner, Io, StorageError};
@@ -64,7 +64,7 @@ pub(crate) async fn restore(
             // The log may end where the slot says when its tail is cut. Then the next start would believe the mark,
             // although the new files may be only in the page cache (crash story: *the mark that stayed*).
             sequence += 1;
-            let slot = Slot { sequence, clean: false, ..marked };
+            let slot = WatermarkSlot { sequence, clean: false, ..marked };
             anchor::write_slot(io, watermark(found), first_to_write(found), &slot).await?;
             io.force(watermark(found)).await.map_err(StorageError::Halt)?;
         }

@@ -35,7 +35,7 @@ const LIST_BYTES: u64 = 4 << 20;
 /// One of the four requests.
 #[derive(Clone)]
 pub(crate) struct FailedJobsRequest {
-    pub(crate) action: Action,
+    pub(crate) action: FailedJobsAction,
     pub(crate) readers: Readers,
     pub(crate) topic: TopicRef,
     /// `None`: of every queue.
@@ -67,7 +67,7 @@ pub(crate) enum DeadLetterScope {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Action {
+pub(crate) enum FailedJobsAction {
     /// At most so many.
     List(u64),
     Retry,
@@ -84,7 +84,7 @@ pub(crate) enum Readers {
 }
 
 /// The result of a request.
-pub(crate) enum Response {
+pub(crate) enum FailedJobsResponse {
     Reply(Reply),
     Redriven(Vec<RedriveResult>),
 }
@@ -98,12 +98,12 @@ struct RequestProgress {
 }
 
 /// The work queues of the topic. A retry for one that is gone would reach nobody.
-struct Queues {
+struct TopicQueues {
     by_name: OrderedMap<Vec<u8>, QueueContents>,
     topic_created_ms: i64,
 }
 
-impl Queues {
+impl TopicQueues {
     /// The name of the queue to which a letter goes back.
     fn of<'a>(&self, letter: &Message<'a>) -> Option<&'a [u8]> {
         let name = noted(letter, "group")?;
@@ -132,7 +132,7 @@ struct Retry {
     letter: u64,
     /// The ways to publish it. The next one is tried if the message is over a limit.
     attempts: Vec<Result<Request, RequestError>>,
-    /// See [`Queues::job_of`].
+    /// See [`TopicQueues::job_of`].
     job: Option<(String, u64)>,
 }
 
@@ -147,7 +147,10 @@ pub(crate) fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
 
 impl FailedJobsRequest {
     /// `encode` appends the reply in the form of the protocol.
-    pub(crate) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Response, RequestError>) + 'static) -> Script {
+    pub(crate) fn script(
+        self,
+        encode: impl FnOnce(&mut Vec<u8>, Result<FailedJobsResponse, RequestError>) + 'static,
+    ) -> Script {
         Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             let is_change = !self.is_list();
@@ -160,7 +163,7 @@ impl FailedJobsRequest {
         })
     }
 
-    async fn run(self, client: &Client) -> Result<Response, RequestError> {
+    async fn run(self, client: &Client) -> Result<FailedJobsResponse, RequestError> {
         let (action, is_redrive, mut progress) = (self.action, self.is_redrive(), RequestProgress::default());
         let messages = if self.scope == DeadLetterScope::Unpartitioned {
             let dead = layout::dead_letters(name_of(&self.topic));
@@ -169,10 +172,10 @@ impl FailedJobsRequest {
             self.run_in_partitions(client, &mut progress).await?
         };
         Ok(match action {
-            Action::List(_) => Response::Reply(Reply::Messages { messages, meta: true }),
-            Action::Retry if is_redrive => Response::Redriven(progress.redriven),
-            Action::Retry => Response::Reply(Reply::Retried { count: progress.count }),
-            Action::Drop => Response::Reply(Reply::Dropped { count: progress.count }),
+            FailedJobsAction::List(_) => FailedJobsResponse::Reply(Reply::Messages { messages, meta: true }),
+            FailedJobsAction::Retry if is_redrive => FailedJobsResponse::Redriven(progress.redriven),
+            FailedJobsAction::Retry => FailedJobsResponse::Reply(Reply::Retried { count: progress.count }),
+            FailedJobsAction::Drop => FailedJobsResponse::Reply(Reply::Dropped { count: progress.count }),
         })
     }
 
@@ -181,7 +184,7 @@ impl FailedJobsRequest {
     }
 
     fn is_list(&self) -> bool {
-        matches!(self.action, Action::List(_))
+        matches!(self.action, FailedJobsAction::List(_))
     }
 
     /// An error in one partition does not stop the others. The result is then the first error.
@@ -207,7 +210,7 @@ impl FailedJobsRequest {
             }
             // A full list still shows one letter of each log, so that the client knows where to go on.
             if self.is_list() && client.keep(0) >= LIST_BYTES {
-                request.action = Action::List(1);
+                request.action = FailedJobsAction::List(1);
             }
             match request.run_in_log(client, &dead, progress).await {
                 Ok(letters) => {
@@ -277,7 +280,7 @@ impl FailedJobsRequest {
             letters.for_each(|item| match item {
                 Item::Message { message, .. } if self.since_creation && queues.is_older_than_topic(&message) => {}
                 Item::Message { offset, message, .. } if open.contains(&offset) && self.takes(offset, &message) => {
-                    if self.action == Action::Retry {
+                    if self.action == FailedJobsAction::Retry {
                         retries.extend(self.retry(&queues, offset, &message));
                     } else if self.group.is_none() || queues.of(&message).is_some() {
                         chosen.push(offset);
@@ -285,7 +288,7 @@ impl FailedJobsRequest {
                 }
                 _ => {}
             });
-            if let Action::List(max) = self.action {
+            if let FailedJobsAction::List(max) = self.action {
                 chosen.truncate((max - list.count()) as usize);
                 letters.retain(|offset| chosen.contains(&offset), false);
                 let bytes = client.keep(letters.detach());
@@ -313,7 +316,7 @@ impl FailedJobsRequest {
         }
     }
 
-    async fn queues(&self, client: &Client) -> Result<Queues, RequestError> {
+    async fn queues(&self, client: &Client) -> Result<TopicQueues, RequestError> {
         let LogContents { queues: all, created_ms, .. } =
             client.call(command::CountContents { topic: self.topic.clone(), with_queues: true }).await?;
         if let Some(group) = self.group.as_ref().filter(|group| all.iter().all(|queue| queue.name != **group)) {
@@ -324,7 +327,7 @@ impl FailedJobsRequest {
             return Err(RequestError::new(Code::NoGroup, message));
         }
         let by_name = all.into_iter().map(|queue| (names::unescape(&queue.name).as_bytes().into(), queue));
-        Ok(Queues { by_name: by_name.collect(), topic_created_ms: created_ms })
+        Ok(TopicQueues { by_name: by_name.collect(), topic_created_ms: created_ms })
     }
 
     /// Reads on. Also returns the offsets of those that were not dealt with. `None`: there are no more.
@@ -371,7 +374,7 @@ impl FailedJobsRequest {
     }
 
     /// `None`: the letter has no reader to go back to.
-    fn retry(&self, queues: &Queues, offset: u64, letter: &Message<'_>) -> Option<Retry> {
+    fn retry(&self, queues: &TopicQueues, offset: u64, letter: &Message<'_>) -> Option<Retry> {
         let Readers::All(check_limits) = &self.readers else {
             let attempts = Vec::from([Ok(self.again(letter, queues.of(letter)?))]);
             return Some(Retry { letter: offset, attempts, job: queues.job_of(letter) });

@@ -3,8 +3,8 @@
 
 use super::script::{Client, Script, ScriptOrder};
 use crate::api::{
-    Assignment, Command, Commit, ExpectedLeader, FoundOffset, GroupOffset, GroupReport, GroupState, GroupView,
-    Isolation, OffsetQuery, SeekTo, TopicPartition, command,
+    Assignment, Command, Commit, ExpectedLeader, FoundOffset, GroupReport, GroupState, GroupView, Isolation,
+    OffsetQuery, PartitionProgress, SeekTo, TopicPartition, command,
 };
 use crate::budget::meter;
 use crate::error::{Code, KafkaError, RequestError};
@@ -38,7 +38,7 @@ pub(crate) enum ResetTarget {
 }
 
 /// A reply, or a part of one.
-pub(crate) enum Response {
+pub(crate) enum GroupsResponse {
     Group(GroupSummary),
     /// Ends a list of so many groups.
     End(u64),
@@ -54,7 +54,7 @@ pub(crate) struct GroupSummary {
     /// The partitions of each member of `view`.
     pub(crate) assigned: Vec<Vec<TopicPartition>>,
     /// Sorted by partition.
-    pub(crate) offsets: Vec<GroupOffset>,
+    pub(crate) offsets: Vec<PartitionProgress>,
     /// The index of the member that has a partition.
     owners: OrderedMap<TopicPartition, usize>,
 }
@@ -72,7 +72,7 @@ impl GroupSummary {
 
 impl GroupRequest {
     /// `encode` appends a response in the form of the protocol.
-    pub(crate) fn script(self, encode: impl Fn(&mut Vec<u8>, &Response) + 'static) -> Script {
+    pub(crate) fn script(self, encode: impl Fn(&mut Vec<u8>, &GroupsResponse) + 'static) -> Script {
         Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             let is_change = matches!(self, GroupRequest::Reset { .. } | GroupRequest::Delete { .. });
@@ -88,7 +88,7 @@ impl GroupRequest {
             if result.is_err() {
                 out = Vec::new();
             }
-            encode(&mut out, &result.unwrap_or_else(Response::Refused));
+            encode(&mut out, &result.unwrap_or_else(GroupsResponse::Refused));
             out
         })
     }
@@ -99,8 +99,8 @@ async fn list(
     topic: Option<String>,
     only: Option<Arc<str>>,
     out: &mut Vec<u8>,
-    encode: &dyn Fn(&mut Vec<u8>, &Response),
-) -> Result<Response, RequestError> {
+    encode: &dyn Fn(&mut Vec<u8>, &GroupsResponse),
+) -> Result<GroupsResponse, RequestError> {
     let scope = match topic {
         Some(name) => Some(PartitionScope::of(client, &name).await?),
         None => None,
@@ -126,11 +126,11 @@ async fn list(
             return Err(no_group(group));
         }
         if exists && (scope.is_none() || !report.offsets.is_empty()) {
-            encode(out, &Response::Group(report));
+            encode(out, &GroupsResponse::Group(report));
             count += 1;
         }
     }
-    Ok(Response::End(count))
+    Ok(GroupsResponse::End(count))
 }
 
 /// Only its members. It has no commits, and its progress is that of its work queues.
@@ -138,15 +138,18 @@ async fn describe_share(
     client: &Client,
     group: &Arc<str>,
     out: &mut Vec<u8>,
-    encode: &dyn Fn(&mut Vec<u8>, &Response),
-) -> Result<Response, RequestError> {
+    encode: &dyn Fn(&mut Vec<u8>, &GroupsResponse),
+) -> Result<GroupsResponse, RequestError> {
     let view = ask_group(client, group, command::DescribeGroup { group: group.clone() }).await?;
     if view.group_type != GroupType::Share || view.state == GroupState::Dead {
         return Err(refusal(Code::NoGroup, format!("there is no share group {}", names::escape(group))));
     }
     let assigned = alloc::vec![Vec::new(); view.members.len()];
-    encode(out, &Response::Group(GroupSummary { view, assigned, offsets: Vec::new(), owners: OrderedMap::new() }));
-    Ok(Response::End(1))
+    encode(
+        out,
+        &GroupsResponse::Group(GroupSummary { view, assigned, offsets: Vec::new(), owners: OrderedMap::new() }),
+    );
+    Ok(GroupsResponse::End(1))
 }
 
 async fn report(
@@ -184,7 +187,7 @@ async fn report(
 }
 
 /// All offsets are one commit, so a crash or a refusal leaves either all of them or none.
-async fn reset(client: &Client, name: &str, group: &Arc<str>, to: ResetTarget) -> Result<Response, RequestError> {
+async fn reset(client: &Client, name: &str, group: &Arc<str>, to: ResetTarget) -> Result<GroupsResponse, RequestError> {
     // A search can read whole logs, so fail before it if the group can't be reset.
     ask_group(client, group, command::ResetCommits { group: group.clone(), commits: Vec::new() }).await?;
     let PartitionScope { topic, indexes } = PartitionScope::of(client, name).await?;
@@ -213,7 +216,7 @@ async fn reset(client: &Client, name: &str, group: &Arc<str>, to: ResetTarget) -
         commits.push(Commit { place, offset: offset as i64, leader_epoch: None, metadata: Vec::new() });
     }
     ask_group(client, group, command::ResetCommits { group: group.clone(), commits }).await?;
-    Ok(Response::Reset(offsets))
+    Ok(GroupsResponse::Reset(offsets))
 }
 
 async fn offset_of(client: &Client, place: &TopicPartition, to: SeekTo) -> Result<u64, RequestError> {
@@ -249,10 +252,10 @@ async fn locate(client: &Client, place: &TopicPartition, query: OffsetQuery) -> 
 
 /// One batch can be too small for all commits, and misses those that were not durable yet. A crash between two batches
 /// leaves the group with some of its commits, and the client without a reply.
-async fn delete(client: &Client, group: &Arc<str>) -> Result<Response, RequestError> {
+async fn delete(client: &Client, group: &Arc<str>) -> Result<GroupsResponse, RequestError> {
     for batch in 0..DELETE_BATCHES_MAX {
         match ask_group(client, group, command::Forget { group: group.clone(), places: None }).await {
-            Err(error) if batch > 0 && error.is(Code::NoGroup) => return Ok(Response::Deleted),
+            Err(error) if batch > 0 && error.is(Code::NoGroup) => return Ok(GroupsResponse::Deleted),
             result => result?,
         };
         ask_group(client, group, command::Settle { group: group.clone() }).await?;

@@ -16,7 +16,7 @@ pub(crate) enum TransactionRequest {
 }
 
 /// A reply, or a part of one.
-pub(crate) enum Response {
+pub(crate) enum TransactionsResponse {
     Transaction(TransactionView),
     /// Ends a list of so many transactions.
     End(u64),
@@ -27,10 +27,10 @@ pub(crate) enum Response {
 }
 
 /// Appends a response in the form of a protocol.
-type Encode = dyn Fn(&mut Vec<u8>, &Response);
+type EncodeResponse = dyn Fn(&mut Vec<u8>, &TransactionsResponse);
 
 impl TransactionRequest {
-    pub(crate) fn script(self, encode: impl Fn(&mut Vec<u8>, &Response) + 'static) -> Script {
+    pub(crate) fn script(self, encode: impl Fn(&mut Vec<u8>, &TransactionsResponse) + 'static) -> Script {
         Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             let result = match self {
@@ -39,13 +39,13 @@ impl TransactionRequest {
                 TransactionRequest::Abort { id, serial } => abort(&client, id, serial).await,
             };
             // An abort waits for the copies by itself. Its repetition finds nothing to abort.
-            if matches!(result, Ok(Response::Aborted { was_open: false })) {
+            if matches!(result, Ok(TransactionsResponse::Aborted { was_open: false })) {
                 client.tells_of_change(&result);
             }
             if result.is_err() {
                 out = Vec::new();
             }
-            encode(&mut out, &result.unwrap_or_else(Response::Refused));
+            encode(&mut out, &result.unwrap_or_else(TransactionsResponse::Refused));
             out
         })
     }
@@ -61,7 +61,11 @@ pub(crate) fn state_name(state: TransactionState) -> Option<&'static str> {
     }
 }
 
-async fn list(client: &Client, out: &mut Vec<u8>, encode: &Encode) -> Result<Response, RequestError> {
+async fn list(
+    client: &Client,
+    out: &mut Vec<u8>,
+    encode: &EncodeResponse,
+) -> Result<TransactionsResponse, RequestError> {
     let (mut after, mut count) = (None, 0);
     loop {
         let command = command::ListTransactions { only_open: true, with_blockers: true, after };
@@ -72,37 +76,42 @@ async fn list(client: &Client, out: &mut Vec<u8>, encode: &Encode) -> Result<Res
                 return Err(RequestError::new(Code::TooLarge, message));
             }
             client.pause(meter::REQUEST + view.partitions.len() as u64 * meter::ENTRY).await;
-            encode(out, &Response::Transaction(view));
+            encode(out, &TransactionsResponse::Transaction(view));
             client.set_memory_usage(out.capacity());
             count += 1;
         }
         if next.is_none() {
-            return Ok(Response::End(count));
+            return Ok(TransactionsResponse::End(count));
         }
         after = next;
     }
 }
 
-async fn list_one(client: &Client, id: Arc<str>, out: &mut Vec<u8>, encode: &Encode) -> Result<Response, RequestError> {
+async fn list_one(
+    client: &Client,
+    id: Arc<str>,
+    out: &mut Vec<u8>,
+    encode: &EncodeResponse,
+) -> Result<TransactionsResponse, RequestError> {
     match run_command(client, command::DescribeTransaction { id }).await {
         Err(error) if error.for_kafka().is_none() => Err(error),
         Ok(view) if state_name(view.state).is_some() => {
-            encode(out, &Response::Transaction(view));
-            Ok(Response::End(1))
+            encode(out, &TransactionsResponse::Transaction(view));
+            Ok(TransactionsResponse::End(1))
         }
-        _ => Ok(Response::End(0)),
+        _ => Ok(TransactionsResponse::End(0)),
     }
 }
 
-async fn abort(client: &Client, id: Arc<str>, serial: Option<u64>) -> Result<Response, RequestError> {
+async fn abort(client: &Client, id: Arc<str>, serial: Option<u64>) -> Result<TransactionsResponse, RequestError> {
     match run_command(client, command::AbortTransaction { id, serial }).await {
         Err(error) if error.for_kafka() == Some(KafkaError::NotReplicated) => {
             let message =
                 "too few copies have the end of this transaction, so a takeover could reopen it; bring one back";
             Err(RequestError::new(Code::NoCopies, message))
         }
-        Err(error) if error.for_kafka().is_some() => Ok(Response::Aborted { was_open: false }),
+        Err(error) if error.for_kafka().is_some() => Ok(TransactionsResponse::Aborted { was_open: false }),
         Err(error) => Err(error),
-        Ok(()) => Ok(Response::Aborted { was_open: true }),
+        Ok(()) => Ok(TransactionsResponse::Aborted { was_open: true }),
     }
 }

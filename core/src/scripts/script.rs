@@ -77,10 +77,10 @@ pub(crate) enum MemoryNeed {
 
 /// A script's side of the exchange with its session.
 #[derive(Clone, Default)]
-pub(crate) struct Client(Rc<Exchange>);
+pub(crate) struct Client(Rc<ScriptExchange>);
 
 #[derive(Default)]
-struct Exchange {
+struct ScriptExchange {
     step: Cell<Option<ScriptStep>>,
     replies: RefCell<VecDeque<(u32, Result<Reply, RequestError>)>>,
     now: Cell<Now>,

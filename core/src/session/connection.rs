@@ -17,7 +17,7 @@ use crate::operation::{CallerControl, Operation, Output, Principal};
 use crate::scram::Credential;
 use crate::scripts::{Script, ScriptStep};
 use crate::units::Instant;
-use crate::wire::{Codec, Form, Limits, Next, Traits, UnservedRequest, codec_for, is_for_standby};
+use crate::wire::{Codec, Form, Next, RequestLimits, Traits, UnservedRequest, codec_for, is_for_standby};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -76,7 +76,7 @@ pub(super) struct Session {
     /// It has enabled the feature `partitions`.
     pub(super) knows_partitions: bool,
     input: Input,
-    limits: Limits,
+    limits: RequestLimits,
     /// Chosen by the first byte that the client sends.
     codec: Option<Box<dyn Codec>>,
     replies: Replies,
@@ -695,9 +695,9 @@ fn traits(cx: &Context) -> Traits {
 }
 
 /// The limits for requests, as `HELLO` tells them.
-pub(super) fn limits(cx: &Context) -> Limits {
+pub(super) fn limits(cx: &Context) -> RequestLimits {
     let config = &cx.config;
-    Limits {
+    RequestLimits {
         payload_bytes_max: cx.message_bytes_max,
         batch_bytes_max: config.publish_batch_bytes_max,
         batch_messages_max: config.queue_messages,

@@ -42,7 +42,9 @@ use crate::context::{Context, Phase};
 use crate::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::error::{Code, ErrorKind, RequestError};
 use crate::io::TaskId;
-use crate::operation::{BlockReason, Caller, CallerControl, HandlerResult, Operation, Outcome, Output, Principal};
+use crate::operation::{
+    BlockReason, Caller, CallerControl, HandlerOutcome, HandlerResult, Operation, Output, Principal,
+};
 use crate::sorted_map::{Key, SortedMap};
 use crate::topic::Topics;
 use crate::units::Instant;
@@ -55,7 +57,7 @@ use audit::UnreportedRefusals;
 use bytes::Bytes;
 use connection::{SESSION_BYTES, Session, SignOut};
 use newcomers::{Newcomer, Newcomers};
-use sign_in::{Credential, SignIn, SignInResult, SignIns};
+use sign_in::{SignIn, SignInCredential, SignInResult, SignIns};
 use turns::{NextInput, Turn, Turns};
 use unserved::UnservedRequests;
 
@@ -399,16 +401,16 @@ impl Sessions {
 
     /// Runs an operation that concerns only its session.
     pub(crate) fn execute(&mut self, cx: &mut Context, op: &Operation, command: &SessionCommand) -> HandlerResult {
-        let Some(session) = self.by_id.get_mut(&op.id.connection) else { return Ok(Outcome::Pending) };
-        Ok(Outcome::Done(match command {
+        let Some(session) = self.by_id.get_mut(&op.id.connection) else { return Ok(HandlerOutcome::Pending) };
+        Ok(HandlerOutcome::Done(match command {
             // Clients may send passwords before the broker has users. So they can be changed first.
             SessionCommand::Auth { user, .. } if cx.config.users.is_none() => {
                 Reply::Authenticated { user: user.clone() }
             }
             SessionCommand::Auth { user, password } => {
-                let credential = Credential::Password(password.clone());
+                let credential = SignInCredential::Password(password.clone());
                 self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, credential);
-                return Ok(Outcome::BLOCKING);
+                return Ok(HandlerOutcome::BLOCKING);
             }
             SessionCommand::BeginScram { user, algorithm } => {
                 session.proofs.has_early_challenge = cx.provisioned.may_be_known_soon();
@@ -420,9 +422,9 @@ impl Sessions {
                 Reply::ScramChallenge(Box::new(challenge))
             }
             SessionCommand::ProveScram { user, proof } => {
-                let credential = Credential::Scram((**proof).clone());
+                let credential = SignInCredential::Scram((**proof).clone());
                 self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, credential);
-                return Ok(Outcome::BLOCKING);
+                return Ok(HandlerOutcome::BLOCKING);
             }
             SessionCommand::RejectSignIn { user, reason } => return Err(self.refuse_sign_in(cx, op, user, reason)),
             // A pool of connections can lend it to somebody else after this.

@@ -45,7 +45,7 @@ const WRONG_OR_DAMAGED: &str = "the user or the password is wrong, or Kafka's to
 pub(super) struct SignIns {
     /// A password is being checked, or there is a pause.
     is_busy: bool,
-    waiting: VecDeque<(SignIn, Credential)>,
+    waiting: VecDeque<(SignIn, SignInCredential)>,
     /// The address whose password was checked last.
     last_host: String,
     tasks: Tasks<(SignIn, SignInEvidence)>,
@@ -60,7 +60,7 @@ pub(super) struct SignIn {
 }
 
 /// What a client shows to sign in.
-pub(super) enum Credential {
+pub(super) enum SignInCredential {
     Password(Secret),
     Scram(Proof),
 }
@@ -94,7 +94,7 @@ impl SignIns {
         }
     }
 
-    pub(super) fn push(&mut self, cx: &mut Context, sign_in: SignIn, credential: Credential) {
+    pub(super) fn push(&mut self, cx: &mut Context, sign_in: SignIn, credential: SignInCredential) {
         self.waiting.push_back((sign_in, credential));
         if !self.is_busy {
             self.check_next(cx);
@@ -114,9 +114,9 @@ impl SignIns {
         }
     }
 
-    fn check(&mut self, cx: &mut Context, sign_in: SignIn, credential: Credential) {
+    fn check(&mut self, cx: &mut Context, sign_in: SignIn, credential: SignInCredential) {
         match credential {
-            Credential::Password(password) => {
+            SignInCredential::Password(password) => {
                 let hash =
                     user(cx, &sign_in.name).map_or_else(|| Secret::new(NOBODYS_HASH.into()), |user| user.hash.clone());
                 let check = Effect::CheckPassword { password, hash: hash.clone() };
@@ -125,7 +125,7 @@ impl SignIns {
                     (sign_in, SignInEvidence::Hash(is_right.then_some(hash)))
                 });
             }
-            Credential::Scram(proof) => {
+            SignInCredential::Scram(proof) => {
                 self.tasks.spawn(cx, None, |io| async move {
                     // After a pause, the whole queue must not be checked in one event (P13).
                     io.spend(SCRAM_WORK);
@@ -137,7 +137,7 @@ impl SignIns {
     }
 
     /// The one that has waited longest, of another address than the last one if possible.
-    fn next(&mut self) -> Option<(SignIn, Credential)> {
+    fn next(&mut self) -> Option<(SignIn, SignInCredential)> {
         let other = self.waiting.iter().position(|(waiting, _)| host(waiting.op.caller.peer()) != self.last_host);
         let next = self.waiting.remove(other.unwrap_or(0))?;
         self.last_host = host(next.0.op.caller.peer()).into();

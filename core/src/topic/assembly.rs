@@ -76,14 +76,14 @@ pub(crate) struct Assembly {
 }
 
 /// A folder that says that it is a partition other than the first.
-struct Claim<'a> {
+struct PartitionFolder<'a> {
     name: &'a str,
     folder: Folder<'a>,
     toml: &'a TopicToml,
     index: u32,
 }
 
-impl Claim<'_> {
+impl PartitionFolder<'_> {
     /// Whether it shows that its topic has had this partition.
     fn is_committed(&self) -> bool {
         self.folder.is_used || self.index < self.toml.settings.partitions()
@@ -144,12 +144,12 @@ pub(crate) fn address<'a>(folder: &'a str, toml: &'a TopicToml) -> Option<(&'a s
 }
 
 /// Has an entry for every name that may be that of a topic with several partitions.
-fn claims_by_topic<'a>(folders: &Folders<'a>) -> OrderedMap<&'a str, Vec<Claim<'a>>> {
-    let mut topics: OrderedMap<&str, Vec<Claim<'_>>> = OrderedMap::new();
+fn claims_by_topic<'a>(folders: &Folders<'a>) -> OrderedMap<&'a str, Vec<PartitionFolder<'a>>> {
+    let mut topics: OrderedMap<&str, Vec<PartitionFolder<'_>>> = OrderedMap::new();
     for (&name, &folder) in folders {
         let Some(toml) = folder.toml else { continue };
         if let Some((topic, index)) = address(name, toml).filter(|(_, index)| *index == toml.index()) {
-            topics.entry(topic).or_default().push(Claim { name, folder, toml, index });
+            topics.entry(topic).or_default().push(PartitionFolder { name, folder, toml, index });
         } else if toml.index() == 0 && toml.settings.partitions() > 1 {
             topics.entry(toml.name_in(name)).or_default();
         }
@@ -165,14 +165,14 @@ pub(crate) fn duplicate_of<'a>(folder: &str, folders: &Folders<'a>) -> Option<&'
 }
 
 /// Whether another folder was put in the place of partition 0. A topic that was created again is not such a folder.
-fn is_misplaced(topic: &str, first: &TopicToml, claims: &[Claim<'_>], folders: &Folders<'_>) -> bool {
+fn is_misplaced(topic: &str, first: &TopicToml, claims: &[PartitionFolder<'_>], folders: &Folders<'_>) -> bool {
     let folder = names::folder(topic);
     if first.index() > 0 {
         return address(&folder, first).is_none_or(|(_, index)| index != first.index());
     }
     // In a topic of an earlier version, a partition that names another topic is the misplaced one.
     !is_legacy_first(first)
-        && claims.iter().any(Claim::is_committed)
+        && claims.iter().any(PartitionFolder::is_committed)
         && claims.iter().all(|claim| claim.toml.topic_id() != first.topic_id())
         && duplicate_of(&folder, folders).is_some()
 }
@@ -185,12 +185,12 @@ fn is_legacy_first(toml: &TopicToml) -> bool {
 fn describe(
     name: &str,
     first: Option<&TopicToml>,
-    claims: &[Claim<'_>],
+    claims: &[PartitionFolder<'_>],
     all: &Folders<'_>,
 ) -> Option<TopicDescription> {
     // An unreadable file may have committed the pending partitions.
     let is_unreadable = first.is_none() && all.contains_key(&*names::folder(name));
-    let is_witness = |claim: &&Claim<'_>| {
+    let is_witness = |claim: &&PartitionFolder<'_>| {
         (is_unreadable || claim.is_committed()) && first.is_none_or(|first| first.topic_id() == claim.toml.topic_id())
     };
     // The number only grows, so the highest is the newest. Settings are copied in the order of the indexes.
@@ -204,7 +204,7 @@ fn describe(
         _ => newest?.toml,
     };
     let id = source.topic_id();
-    let ours: OrderedMap<u32, &Claim<'_>> =
+    let ours: OrderedMap<u32, &PartitionFolder<'_>> =
         claims.iter().filter(|claim| claim.toml.topic_id() == id).map(|claim| (claim.index, claim)).collect();
     let used_end = ours.values().rfind(|claim| claim.folder.is_used).map_or(0, |claim| claim.index + 1);
     let mut count = first.unwrap_or(source).settings.partitions().max(used_end);

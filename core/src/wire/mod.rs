@@ -70,7 +70,7 @@ pub(crate) trait Codec {
     }
 
     /// Changes the limits for the requests that are read from now on.
-    fn set_limits(&mut self, limits: Limits);
+    fn set_limits(&mut self, limits: RequestLimits);
 
     /// Tells it what kind of broker it speaks for, before the first request to that broker.
     fn set_traits(&mut self, _traits: Traits) {}
@@ -112,7 +112,7 @@ pub(crate) struct UnservedRequest {
     pub(crate) served: Option<(i16, i16)>,
 }
 
-/// What a codec may need to know of its broker, beside the [`Limits`].
+/// What a codec may need to know of its broker, beside the [`RequestLimits`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Traits {
     /// Kafka's `acks=all` waits for the copies.
@@ -174,7 +174,7 @@ pub(crate) enum Next {
 
 /// The limits for requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Limits {
+pub struct RequestLimits {
     /// The most bytes of a message: its key, the names and values of its headers, and its value together.
     pub payload_bytes_max: u32,
     /// The most bytes of a batch, including the length of each message.
@@ -189,7 +189,7 @@ pub struct Limits {
 struct Protocol {
     /// Whether a connection that begins with this byte uses this protocol.
     begins_with: fn(u8) -> bool,
-    codec: fn(Limits, ConnectionId) -> Box<dyn Codec>,
+    codec: fn(RequestLimits, ConnectionId) -> Box<dyn Codec>,
 }
 
 /// All protocols. They share one port. The first byte from the client decides: the first row that accepts it is used.
@@ -205,7 +205,7 @@ static PROTOCOLS: [Protocol; 3] = [
 ];
 
 /// The codec for a connection that begins with this byte.
-pub(crate) fn codec_for(first: u8, limits: Limits, connection: ConnectionId) -> Box<dyn Codec> {
+pub(crate) fn codec_for(first: u8, limits: RequestLimits, connection: ConnectionId) -> Box<dyn Codec> {
     let row = PROTOCOLS.iter().find(|row| (row.begins_with)(first));
     (row.expect("the last row takes every byte").codec)(limits, connection)
 }

@@ -6,12 +6,12 @@ use super::segment::{self, Names, PIECE};
 use crate::exit;
 use plimsoll_core::damage::salvage::{Piece, Salvage, Unreadable};
 use plimsoll_core::format::frame::{Frame, Kind, LogId, PREFIX_BYTES, Salt};
-use plimsoll_core::format::journal::{NOT_BEGUN, OffsetRun, Operation, PendingDeadLetter};
+use plimsoll_core::format::journal::{JournalOperation, NOT_BEGUN, OffsetRun, PendingDeadLetter};
 use plimsoll_core::format::kept_lease::KeptLease;
 use plimsoll_core::format::message::Message;
 use plimsoll_core::format::queue_state::Extension;
-use plimsoll_core::format::sidecar::{self, Entry, Sidecar};
-use plimsoll_core::format::watermark::{self, Slot, Watermark};
+use plimsoll_core::format::sidecar::{self, Sidecar, SidecarEntry};
+use plimsoll_core::format::watermark::{self, Watermark, WatermarkSlot};
 use plimsoll_core::format::{backlog, commit_record, layout, offset_file};
 use serde_json::Value;
 use std::fs::File;
@@ -166,7 +166,7 @@ fn dump_watermark(bytes: &[u8], lines: &mut Lines<impl Write>) -> Result<(), Fai
         let place = [("slot", name.into()), ("position", position.into())];
         match slot {
             Some(slot) => {
-                let Slot { log_id, sequence, start, durable, clean } = slot;
+                let WatermarkSlot { log_id, sequence, start, durable, clean } = slot;
                 let values = [
                     ("sequence", sequence.into()),
                     ("start", start.into()),
@@ -194,7 +194,7 @@ fn dump_sidecar(bytes: &[u8], lines: &mut Lines<impl Write>) -> Result<(), Failu
         ("fingerprint", format!("{fingerprint:016x}").into()),
         ("entries", entries.len().into()),
     ])?;
-    for Entry { offset, position, time_before_ms } in entries {
+    for SidecarEntry { offset, position, time_before_ms } in entries {
         let time = if time_before_ms == i64::MIN { Value::Null } else { time_before_ms.into() };
         lines.line(&[("offset", offset.into()), ("position", position.into()), ("timeBefore", time)])?;
     }
@@ -299,11 +299,11 @@ fn dump_record(position: u64, record: &Frame<'_>, names: &Names, lines: &mut Lin
     };
     for entry in entries.into_iter().flatten() {
         match entry {
-            commit_record::Entry::Frames { log, bytes } => {
+            commit_record::CommitEntry::Frames { log, bytes } => {
                 let place = place(&log);
                 commit_record::frames(bytes).try_for_each(|frame| dump_frame(&place, &frame, lines))?;
             }
-            commit_record::Entry::Ack { log, group, offset } => {
+            commit_record::CommitEntry::Ack { log, group, offset } => {
                 let ack = [
                     ("kind", "ack".into()),
                     ("group", group.escape_debug().to_string().into()),
@@ -332,7 +332,7 @@ fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl
             lines.line(&fields)?;
         }
     }
-    if let Some(Operation::Checkpoint { pending, .. }) = operation_of(frame) {
+    if let Some(JournalOperation::Checkpoint { pending, .. }) = operation_of(frame) {
         for (offset, kept) in pending {
             let mut fields = vec![
                 ("checkpoint", frame.offset.into()),
@@ -359,10 +359,12 @@ fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl
 }
 
 /// A continued checkpoint counts as a checkpoint here.
-fn operation_of(frame: &Frame<'_>) -> Option<Operation> {
+fn operation_of(frame: &Frame<'_>) -> Option<JournalOperation> {
     match extension_of(frame) {
-        Some(Extension::Continued { checkpoint, .. }) => Operation::parse(checkpoint),
-        _ => (frame.kind == Kind::QueueOperation).then(|| Operation::parse(&frame.payload[PREFIX_BYTES..])).flatten(),
+        Some(Extension::Continued { checkpoint, .. }) => JournalOperation::parse(checkpoint),
+        _ => (frame.kind == Kind::QueueOperation)
+            .then(|| JournalOperation::parse(&frame.payload[PREFIX_BYTES..]))
+            .flatten(),
     }
 }
 
@@ -392,9 +394,9 @@ fn journal_fields(frame: &Frame<'_>) -> Option<Vec<(&'static str, Value)>> {
     })
 }
 
-fn backlog_fields(entry: backlog::Entry) -> Vec<(&'static str, Value)> {
+fn backlog_fields(entry: backlog::BacklogEntry) -> Vec<(&'static str, Value)> {
     let mut fields = match entry.due_ms {
-        backlog::Entry::TAKEN => vec![("state", "taken".into())],
+        backlog::BacklogEntry::TAKEN => vec![("state", "taken".into())],
         0 => vec![("state", "due".into())],
         ms => vec![("state", if ms > 0 { "scheduled" } else { "due" }.into()), ("due", time_text(ms.abs()))],
     };
@@ -411,31 +413,31 @@ fn runs(runs: Vec<OffsetRun>) -> Value {
 }
 
 /// The fields of an operation of a work queue. The messages that it names are messages of the topic.
-fn operation_fields(operation: Operation) -> Vec<(&'static str, Value)> {
+fn operation_fields(operation: JournalOperation) -> Vec<(&'static str, Value)> {
     match operation {
-        Operation::Reserve(mut reserved) => {
+        JournalOperation::Reserve(mut reserved) => {
             let lease = KeptLease::of_reservation(&reserved).inspect(|_| _ = reserved.pop());
             let fields = [("operation", "reserve".into()), ("messages", runs(reserved))];
             fields.into_iter().chain(lease.into_iter().flat_map(lease_fields)).collect()
         }
-        Operation::Confirm(mut confirmed) => {
+        JournalOperation::Confirm(mut confirmed) => {
             let mark = confirmed.pop_if(|run| *run == (0, 0));
             let mut fields = vec![("operation", "confirm".into()), ("messages", runs(confirmed))];
             fields.extend(mark.map(|_| ("cancelled", true.into())));
             fields
         }
-        Operation::Abort { offset, due_ms: NOT_BEGUN } => {
+        JournalOperation::Abort { offset, due_ms: NOT_BEGUN } => {
             vec![("operation", "release".into()), ("message", offset.into())]
         }
-        Operation::Abort { offset, due_ms } => {
+        JournalOperation::Abort { offset, due_ms } => {
             let name = if KeptLease::from_due_ms(due_ms).is_some() { "extend" } else { "abort" };
             [vec![("operation", name.into()), ("message", offset.into())], due_fields(due_ms)].concat()
         }
-        Operation::Dying { offset, dying } => {
+        JournalOperation::Dying { offset, dying } => {
             let fields = [("operation", "dying".into()), ("message", offset.into())];
             fields.into_iter().chain(dying_fields(dying)).collect()
         }
-        Operation::Checkpoint { next, sequence, pending } => vec![
+        JournalOperation::Checkpoint { next, sequence, pending } => vec![
             ("operation", "checkpoint".into()),
             ("next", next.into()),
             ("sequence", sequence.into()),

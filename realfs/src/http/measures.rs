@@ -9,7 +9,7 @@ use super::{console, process};
 use crate::ages::{self, Ages, value};
 use plimsoll_client::{Client, Code, Error, Measured};
 use plimsoll_core::broker::metrics::SCOPES;
-use plimsoll_core::metric::{Kind, Metric};
+use plimsoll_core::metric::{Metric, MetricKind};
 use serde_json::Value;
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
@@ -18,22 +18,25 @@ use std::time::{Duration, Instant};
 /// How long an answer may be used again.
 const FRESH: Duration = Duration::from_millis(500);
 
-const READY: Metric =
-    Metric { name: "ready", kind: Kind::Gauge, help: "1 if the broker takes requests, 0 while it starts or stops" };
-const STANDBY: Metric = Metric { name: "standby", kind: Kind::Gauge, help: "1 while the process is a standby" };
+const READY: Metric = Metric {
+    name: "ready",
+    kind: MetricKind::Gauge,
+    help: "1 if the broker takes requests, 0 while it starts or stops",
+};
+const STANDBY: Metric = Metric { name: "standby", kind: MetricKind::Gauge, help: "1 while the process is a standby" };
 const NO_STORE: Metric = Metric {
     name: "standby_store_unavailable",
-    kind: Kind::Gauge,
+    kind: MetricKind::Gauge,
     help: "1 if this is a standby that could not take over, because its store is empty or can't be read",
 };
 const SILENCE: Metric = Metric {
     name: "standby_silence_seconds",
-    kind: Kind::Gauge,
+    kind: MetricKind::Gauge,
     help: "For how long this standby has seen no write of the other broker",
 };
 const AGE: Metric = Metric {
     name: ages::NAME,
-    kind: Kind::Gauge,
+    kind: MetricKind::Gauge,
     help: "Age of the oldest message that is not acknowledged or confirmed, in a work queue since it is due. 0: there is none",
 };
 const AGE_IN_TOPIC: Metric = Metric { help: "Age of the first message that is still there. 0: there is none", ..AGE };

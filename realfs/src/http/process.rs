@@ -2,8 +2,8 @@
 
 use super::family::Family;
 use plimsoll_client::Measured;
-use plimsoll_core::metric::Kind::{Counter, Gauge};
-use plimsoll_core::metric::{Kind, Metric};
+use plimsoll_core::metric::MetricKind::{Counter, Gauge};
+use plimsoll_core::metric::{Metric, MetricKind};
 use rustix::process::{Resource, getrlimit};
 use rustix::time::{ClockId, clock_gettime};
 use std::fs;
@@ -17,7 +17,7 @@ const LITTLE_PERCENT: u64 = 10;
 static STARTED: LazyLock<u64> =
     LazyLock::new(|| SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_secs()));
 
-const fn metric(name: &'static str, kind: Kind, help: &'static str) -> Metric {
+const fn metric(name: &'static str, kind: MetricKind, help: &'static str) -> Metric {
     Metric { name, kind, help }
 }
 

@@ -3,7 +3,7 @@
 use super::family::Family;
 use super::measures::FAMILIES;
 use plimsoll_client::Measured;
-use plimsoll_core::metric::{Kind, Metric};
+use plimsoll_core::metric::{Metric, MetricKind};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -36,9 +36,9 @@ fn write_metric(out: &mut String, family: &Family, metric: &Metric, at: usize, l
         scope => format!("plimsoll_{scope}_{name}"),
     };
     let kind = match kind {
-        Kind::Counter => "counter",
-        Kind::Gauge => "gauge",
-        Kind::Histogram => "histogram",
+        MetricKind::Counter => "counter",
+        MetricKind::Gauge => "gauge",
+        MetricKind::Histogram => "histogram",
     };
     let mut is_first = true;
     for (labels, of) in labelled {
@@ -50,7 +50,7 @@ fn write_metric(out: &mut String, family: &Family, metric: &Metric, at: usize, l
         if std::mem::take(&mut is_first) {
             let _ = writeln!(out, "# HELP {name} {help}\n# TYPE {name} {kind}");
         }
-        if metric.kind == Kind::Histogram {
+        if metric.kind == MetricKind::Histogram {
             write_histogram(out, &name, labels, value);
             continue;
         }

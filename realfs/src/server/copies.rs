@@ -13,7 +13,9 @@ use super::store::{FirstRead, Store, is_address};
 use super::{Disk, descriptors, mounts};
 use mio::Waker;
 use plimsoll_core::broker::Broker;
-use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
+use plimsoll_core::copies::{
+    Choice, Chooser, ConfiguredDirectory, ConfiguredPlaces, ConfiguredStore, Location, Standby,
+};
 use plimsoll_core::effect::{Completion, CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
 use plimsoll_core::event::Event;
 use plimsoll_core::recovery::Tool;
@@ -80,7 +82,7 @@ pub(super) struct Storage {
 pub(super) struct OpenDirectories {
     paths: Vec<PathBuf>,
     opened: BTreeMap<CopyId, Directory>,
-    given: Given,
+    given: ConfiguredPlaces,
     copies: Copies,
     /// Their data is on a volume that is not mounted. The broker may take over from a store, but must not begin anew.
     pub(super) lacks_mount: bool,
@@ -115,7 +117,7 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
     let mut opened = BTreeMap::new();
     let (heartbeat, first_read) = last_sign.map(|sign| (sign.heartbeat, sign.read)).unzip();
     let store = store(options, heartbeat).map_err(OpenError::Unusable)?;
-    let mut given = Given {
+    let mut given = ConfiguredPlaces {
         directories: Vec::new(),
         needed: options.copies_needed,
         entropy: options.config.entropy,
@@ -134,7 +136,7 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
             }
             Err(DirectoryError::Unusable(sentence)) => Some(sentence),
         };
-        given.directories.push(GivenDirectory { name: path.display().to_string(), unusable });
+        given.directories.push(ConfiguredDirectory { name: path.display().to_string(), unusable });
     }
     let lacks_mount = check_mounts(options, &paths, &opened)?;
     warn(options.log, &paths, &opened);
@@ -168,7 +170,7 @@ impl OpenDirectories {
     /// Lets the core choose the directory from which to serve.
     pub(super) fn choose(
         self,
-        chooser: impl FnOnce(Given) -> Chooser,
+        chooser: impl FnOnce(ConfiguredPlaces) -> Chooser,
         options: &ProcessOptions,
     ) -> Result<Directories, OpenError> {
         let OpenDirectories { paths, mut opened, given, mut copies, .. } = self;
@@ -198,7 +200,7 @@ impl OpenDirectories {
     }
 
     /// For a broker that stands by at this address. An error is a sentence.
-    pub(super) fn for_standby(self, address: &str) -> (Given, Result<Storage, String>) {
+    pub(super) fn for_standby(self, address: &str) -> (ConfiguredPlaces, Result<Storage, String>) {
         let OpenDirectories { paths, opened, given, mut copies, .. } = self;
         for (copy, directory) in opened {
             directory.sign(address);
@@ -252,15 +254,15 @@ pub(super) fn copy_ahead(
 }
 
 /// The object store that was named, in `--copy`, `--from` or `--pair`.
-pub(super) fn store(options: &ProcessOptions, last_sign: Option<String>) -> Result<Option<GivenStore>, String> {
+pub(super) fn store(options: &ProcessOptions, last_sign: Option<String>) -> Result<Option<ConfiguredStore>, String> {
     if let Some(name) = &options.pair {
-        return Ok(Some(GivenStore { name: name.clone(), take_over: false, last_sign }));
+        return Ok(Some(ConfiguredStore { name: name.clone(), take_over: false, last_sign }));
     }
     match (&options.store, &options.from) {
         (Some(copy), Some(from)) if copy != from => {
             Err(format!("--copy {copy} and --from {from} are two object stores; a broker can use one"))
         }
-        (copy, from) => Ok(copy.as_ref().or(from.as_ref()).map(|name| GivenStore {
+        (copy, from) => Ok(copy.as_ref().or(from.as_ref()).map(|name| ConfiguredStore {
             name: name.clone(),
             take_over: from.is_some(),
             last_sign,

@@ -65,14 +65,14 @@ fn log_of(path: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::format::watermark::{SLOT_BYTES, Slot, encode, new_file};
+    use plimsoll_core::format::watermark::{SLOT_BYTES, WatermarkSlot, encode, new_file};
 
     #[test]
     fn only_changes_inside_a_clean_log_are_found() {
         let clean = |clean| {
-            let slot = Slot { log_id: [0; 16], sequence: 2, start: 0, durable: 0, clean: false };
+            let slot = WatermarkSlot { log_id: [0; 16], sequence: 2, start: 0, durable: 0, clean: false };
             let mut file = new_file(&slot);
-            file[..SLOT_BYTES].copy_from_slice(&encode(&Slot { sequence: 3, clean, ..slot }));
+            file[..SLOT_BYTES].copy_from_slice(&encode(&WatermarkSlot { sequence: 3, clean, ..slot }));
             move |_: &str| Some(file.clone())
         };
         let remove = |path: &str| Effect::Remove { path: path.into() };

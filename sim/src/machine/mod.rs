@@ -25,7 +25,9 @@ use bytes::Bytes;
 use plimsoll_core::access::Identity;
 use plimsoll_core::broker::Broker;
 use plimsoll_core::config::Config;
-use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
+use plimsoll_core::copies::{
+    Choice, Chooser, ConfiguredDirectory, ConfiguredPlaces, ConfiguredStore, Location, Needed, Standby,
+};
 use plimsoll_core::effect::{
     ConnectionId, CopyId, Effect, EffectId, FileId, HaltKind, IoError, IoErrorKind, Outcome, Report,
 };
@@ -253,7 +255,7 @@ impl Machine {
     }
 
     /// What a start is told. Each gets other random bytes.
-    fn given(&mut self) -> Given {
+    fn given(&mut self) -> ConfiguredPlaces {
         self.starts += 1;
         let mut entropy = [self.random; 16];
         entropy[..4].copy_from_slice(&self.starts.to_be_bytes());
@@ -261,13 +263,13 @@ impl Machine {
         let unusable = |of: &Directory| (of.condition == Condition::Hangs).then(|| "it does not answer".to_owned());
         let directories = self.directories.iter().enumerate();
         let directories =
-            directories.map(|(place, of)| GivenDirectory { name: format!("disk{place}"), unusable: unusable(of) });
-        let store = self.store.as_ref().map(|store| GivenStore {
+            directories.map(|(place, of)| ConfiguredDirectory { name: format!("disk{place}"), unusable: unusable(of) });
+        let store = self.store.as_ref().map(|store| ConfiguredStore {
             name: "store".into(),
             take_over: store.take_over,
             last_sign: None,
         });
-        Given { directories: directories.collect(), needed: self.needed, entropy, store }
+        ConfiguredPlaces { directories: directories.collect(), needed: self.needed, entropy, store }
     }
 
     /// A standby on this machine copies ahead, until it is done or fails. Returns how many files it has copied.

@@ -9,7 +9,7 @@ use plimsoll_core::effect::{ConnectionId, Effect, EffectId, FileId, Halt, HaltKi
 use plimsoll_core::event::{Event, Now};
 use plimsoll_core::format::frame::Salt;
 use plimsoll_core::format::topic_file::TopicToml;
-use plimsoll_core::format::watermark::Slot;
+use plimsoll_core::format::watermark::WatermarkSlot;
 use plimsoll_core::format::{layout, watermark};
 use plimsoll_sim::disk::{Fault, Options, Profile, Replay, Seeded, SimDisk, Vandal};
 use std::collections::{BTreeMap, VecDeque};
@@ -404,7 +404,7 @@ impl Scene {
     }
 
     /// Writes a slot of the default topic's watermark file, and forces it if `forced`.
-    pub(crate) fn write_slot(&mut self, position: u64, change: impl FnOnce(&mut Slot), forced: bool) {
+    pub(crate) fn write_slot(&mut self, position: u64, change: impl FnOnce(&mut WatermarkSlot), forced: bool) {
         let path = "topics/default/watermark";
         let file = FileId(PERSON + self.person);
         let slots = watermark::Watermark::read(&self.disk.read_file(path).expect("a watermark file"));

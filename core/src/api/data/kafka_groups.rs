@@ -82,12 +82,12 @@ pub(crate) struct GroupCommits {
 pub(crate) struct GroupReport {
     pub(crate) view: GroupView,
     /// Sorted by partition.
-    pub(crate) offsets: Vec<GroupOffset>,
+    pub(crate) offsets: Vec<PartitionProgress>,
 }
 
 /// How far a group is in a partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct GroupOffset {
+pub(crate) struct PartitionProgress {
     pub(crate) place: TopicPartition,
     pub(crate) committed: Option<u64>,
     /// The durable watermark.

@@ -8,7 +8,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::format::names;
 use crate::log::defaults::LETTERS_KNOWN;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation};
 use crate::ordered::OrderedSet;
 use crate::partition::Partitions;
 use crate::settings::{Setting, Settings};
@@ -41,8 +41,8 @@ impl Catalogue {
         partitions: &Partitions,
         op: &Operation,
         only: Option<&str>,
-    ) -> Outcome {
-        let mut outcome = Outcome::Done(Reply::Done);
+    ) -> HandlerOutcome {
+        let mut outcome = HandlerOutcome::Done(Reply::Done);
         if partitions.storage().disk.is_full() {
             return outcome;
         }

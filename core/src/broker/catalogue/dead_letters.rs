@@ -17,7 +17,7 @@ use crate::context::notice::Notice;
 use crate::error::{Code, RequestError};
 use crate::format::{layout, names};
 use crate::kafka_configs::KafkaConfigs;
-use crate::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::partition::Partitions;
 use crate::settings::{Change, Settings};
 use crate::topic::Topic;
@@ -53,7 +53,7 @@ impl Catalogue {
         check_undamaged(partitions, name)?;
         let maker = String::from(op.caller.address());
         if partitions.named(name).is_none() && !self.make_room(cx, partitions, 1, &maker)? {
-            return Ok(Outcome::wait([WakeCondition::Capacity]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Capacity]));
         }
         self.dead_letter_changes.push(DeadLetterChange {
             name: name.into(),
@@ -64,7 +64,7 @@ impl Catalogue {
             is_committed: false,
             running: None,
         });
-        Ok(Outcome::BLOCKING)
+        Ok(HandlerOutcome::BLOCKING)
     }
 
     /// The wait for an earlier change that covers this log, and could overwrite a new one. An interrupted one goes on.
@@ -72,7 +72,7 @@ impl Catalogue {
         &mut self,
         partitions: &Partitions,
         log: &str,
-    ) -> Result<Option<Outcome>, RequestError> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         let name = partitions.topics().topic_of(log);
         if !self.dead_letter_changes.iter().any(|other| other.name == name) {
             let pending = partitions.named(name).map(|log| log.toml().pending_change());
@@ -88,7 +88,7 @@ impl Catalogue {
                 running: None,
             });
         }
-        Ok(Some(Outcome::wait([WakeCondition::Topic(names::folder(name).into())])))
+        Ok(Some(HandlerOutcome::wait([WakeCondition::Topic(names::folder(name).into())])))
     }
 
     /// Takes the next step of one change. Returns false if all have to wait.

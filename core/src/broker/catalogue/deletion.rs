@@ -8,7 +8,7 @@ use crate::error::{Code, RequestError};
 use crate::format::layout::{self, LogName};
 use crate::format::names;
 use crate::io::PartitionId;
-use crate::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::partition::{ClosedLogs, Partition, Partitions, RemovalResult, no_topic};
 use alloc::format;
 use alloc::string::String;
@@ -59,7 +59,7 @@ impl Catalogue {
         if self.growths.contains_key(key) {
             return partitions
                 .named(name)
-                .map(|_| Outcome::wait([WakeCondition::Topic(key.into())]))
+                .map(|_| HandlerOutcome::wait([WakeCondition::Topic(key.into())]))
                 .ok_or_else(|| no_topic(key));
         }
         // A client that has not asked for partitions sees only the log of this name, so it deletes no other.
@@ -73,7 +73,7 @@ impl Catalogue {
         if let Some(deletion) = self.deleting.get_mut(key) {
             deletion.operations.push(op.id);
             deletion.is_by_redis |= op.continues_ids;
-            return Ok(Outcome::Pending);
+            return Ok(HandlerOutcome::Pending);
         }
         partitions.check_undamaged(name)?;
         partitions.named(name).ok_or_else(|| no_topic(key))?;
@@ -81,7 +81,7 @@ impl Catalogue {
         let ids = self.unname(cx, partitions, name, key);
         self.begin_deletion(cx, partitions, key, ids, Some(op.id));
         self.deleting.get_mut(key).expect("it has just begun").is_by_redis = op.continues_ids;
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// After a power loss each log is whole or gone, and a repeat deletes the rest.
@@ -94,7 +94,7 @@ impl Catalogue {
         logs: &[String],
     ) -> HandlerResult {
         if let Some(cause) = self.busy_with(key) {
-            return Ok(Outcome::wait([cause]));
+            return Ok(HandlerOutcome::wait([cause]));
         }
         for log in logs {
             partitions.topic(log)?;
@@ -106,7 +106,7 @@ impl Catalogue {
             ids.extend(self.unname(cx, partitions, log, key));
         }
         self.begin_deletion(cx, partitions, key, ids, Some(operation));
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// Takes its name from a topic, and reserves its folders for the deletion `key`. Returns its partitions.

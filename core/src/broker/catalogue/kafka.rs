@@ -12,7 +12,7 @@ use crate::format::{layout, names};
 use crate::kafka_configs::{ConfigChange, TopicConfig};
 use crate::log::admit::only_for_commits;
 use crate::log::defaults;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation};
 use crate::partition::{Partitions, check_not_compacted, check_settings};
 use crate::session::audit_configs;
 use crate::settings::{Setting, Settings};
@@ -60,13 +60,13 @@ impl Catalogue {
                     check_settings(cx, name, &config.settings)?;
                     self.begin_topic(cx, partitions, name, config, op)?;
                 }
-                Ok(Outcome::Done(Reply::Done))
+                Ok(HandlerOutcome::Done(Reply::Done))
             }
             ConfigCommand::CheckGrowth { count, dry_run } => {
                 check_settings(cx, name, &Settings::NONE.with(Setting::Partitions, (*count).into()))?;
                 let new = count_new(cx, partitions, name, partitions.first_of(name)?.count(), *count)?;
                 self.check_room(cx, partitions, new + dry_run.earlier_partitions, op.caller.address())?;
-                Ok(Outcome::Done(Reply::Done))
+                Ok(HandlerOutcome::Done(Reply::Done))
             }
             ConfigCommand::AlterConfigs { change, validate_only } => {
                 self.alter_configs(cx, partitions, op, name, change, *validate_only)
@@ -88,7 +88,7 @@ impl Catalogue {
         }
         let before = partitions.first_of(name)?.config();
         if let Some(cause) = self.busy_with(&names::folder(name)) {
-            return Ok(Outcome::wait([cause]));
+            return Ok(HandlerOutcome::wait([cause]));
         }
         let after =
             change.apply(&before, &defaults::for_kafka(name, &cx.config)).map_err(RequestError::invalid_config)?;
@@ -96,7 +96,7 @@ impl Catalogue {
         let covers_other_logs = partitions.topics().with_dead_letters(name).is_some();
         // MirrorMaker sets the same values again and again, and each time would rewrite a file in every partition.
         if validate_only || (after == before && !covers_other_logs) {
-            return Ok(Outcome::Done(Reply::Done));
+            return Ok(HandlerOutcome::Done(Reply::Done));
         }
         let shown = change.show(&before, &after);
         let outcome = if covers_other_logs {
@@ -144,7 +144,7 @@ fn count_new(
     Ok(new)
 }
 
-fn described(cx: &Context, name: &str, config: &TopicConfig) -> Outcome {
+fn described(cx: &Context, name: &str, config: &TopicConfig) -> HandlerOutcome {
     let configs = config.describe(&defaults::for_kafka(name, &cx.config));
-    Outcome::Done(Reply::Configs(TopicConfigs { partitions: config.settings.partitions(), configs }))
+    HandlerOutcome::Done(Reply::Configs(TopicConfigs { partitions: config.settings.partitions(), configs }))
 }

@@ -29,7 +29,7 @@ use crate::log::admit::only_for_commits;
 use crate::log::create::{self, new_log_id};
 use crate::log::memory::NEW_LOG_BYTES;
 use crate::log::{LogHandle, LogParts};
-use crate::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::partition::{Partition, Partitions, RemovalResult, check_settings, not_created};
 use crate::settings::{Change, Setting, Settings};
@@ -216,7 +216,7 @@ impl Catalogue {
             }
             None => self.begin_topic(cx, partitions, name, config, op),
             Some(partition) if are_its(partition) || config == TopicConfig::default() => {
-                Ok(Outcome::Done(Reply::Created { topic: name.into() }))
+                Ok(HandlerOutcome::Done(Reply::Created { topic: name.into() }))
             }
             Some(_) => Err(RequestError::new(
                 ErrorKind::OtherSettings,
@@ -244,12 +244,12 @@ impl Catalogue {
             return Err(partitions.missing(name));
         }
         if let Some(cause) = self.busy_with(folder) {
-            return Ok(Outcome::wait([cause]));
+            return Ok(HandlerOutcome::wait([cause]));
         }
         let id = new_log_id(&cx.io, &cx.config, folder);
         let topic = TopicDescription { id, name: name.into(), settings, kafka_configs: kafka };
         let obstacle = self.begin_growth(cx, partitions, topic, maker, None)?;
-        Ok(Outcome::wait([obstacle.unwrap_or_else(|| WakeCondition::Topic(folder.into()))]))
+        Ok(HandlerOutcome::wait([obstacle.unwrap_or_else(|| WakeCondition::Topic(folder.into()))]))
     }
 
     /// ALTER. `None`: it changes only the file of the log with this name, so that partition runs it.
@@ -260,7 +260,7 @@ impl Catalogue {
         op: &Operation,
         name: &str,
         change: &Change,
-    ) -> Result<Option<Outcome>, RequestError> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         if let Some(wait) = self.settle_dead_letters(partitions, name)? {
             return Ok(Some(wait));
         }
@@ -273,7 +273,7 @@ impl Catalogue {
         let first = partitions.first_of(name)?;
         check_settings(cx, name, &told)?;
         if let Some(cause) = self.busy_with(folder) {
-            return Ok(Some(Outcome::wait([cause])));
+            return Ok(Some(HandlerOutcome::wait([cause])));
         }
         let topic = TopicDescription { settings: change.apply(first.toml().settings), ..first.description() };
         let count_before = first.count();
@@ -288,10 +288,10 @@ impl Catalogue {
         }
         let alter = GrowingAlter { operation: op.id, change: *change, first: first.id(), count_before };
         if let Some(obstacle) = self.begin_growth(cx, partitions, topic, op.caller.address(), Some(alter))? {
-            return Ok(Some(Outcome::wait([obstacle])));
+            return Ok(Some(HandlerOutcome::wait([obstacle])));
         }
         partitions.set_growing(name, true);
-        Ok(Some(Outcome::BLOCKING))
+        Ok(Some(HandlerOutcome::BLOCKING))
     }
 
     /// What to wait for, if a change that is under way concerns this folder.
@@ -326,7 +326,7 @@ impl Catalogue {
             return Err(partitions.missing(name));
         }
         if let Some(cause) = self.busy_with(name) {
-            return Ok(Outcome::wait([cause]));
+            return Ok(HandlerOutcome::wait([cause]));
         }
         // Kafka's groups must be able to make their first commit at these limits too, because consuming makes room
         // (P11).
@@ -334,13 +334,13 @@ impl Catalogue {
         if !is_limited {
             self.admit_logs(cx, partitions, 1)?;
         } else if !self.make_room(cx, partitions, 1, maker)? {
-            return Ok(Outcome::wait([WakeCondition::Capacity]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Capacity]));
         }
         let begins =
             partitions.storage().deleted_streams.borrow().first_offset(name, is_for_redis, cx.io.now().wall_ms);
         let toml = TopicToml { settings, kafka_configs: kafka, begins, ..new_toml(cx, partitions, full_name) };
         self.create_log(cx, partitions, name, toml, maker);
-        Ok(Outcome::wait([WakeCondition::Topic(name.into())]))
+        Ok(HandlerOutcome::wait([WakeCondition::Topic(name.into())]))
     }
 
     fn create_log(&mut self, cx: &mut Context, partitions: &Partitions, name: &str, toml: TopicToml, maker: &str) {

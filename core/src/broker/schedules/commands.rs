@@ -7,7 +7,7 @@ use crate::api::{Level, PartitionLabel, Reply, ScheduleCommand, ScheduleView};
 use crate::broker::capacity;
 use crate::budget::meter;
 use crate::budget::reserve::StateGrowth;
-use crate::commit_log::NotBegun;
+use crate::commit_log::TransactionNotBegun;
 use crate::context::notice::Notice;
 use crate::error::{Code, ErrorKind, RequestError};
 use crate::format::layout::SCHEDULES;
@@ -15,7 +15,7 @@ use crate::format::schedule::{Schedule, ScheduleDefinition, ScheduleKey};
 use crate::io::LogKey;
 use crate::log::LogHandle;
 use crate::log::commit::PendingReply;
-use crate::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Output, WakeCondition};
 use crate::session::audit_schedule;
 use alloc::format;
 use alloc::rc::Rc;
@@ -30,9 +30,9 @@ const MESSAGE_BYTES_MAX: usize = 64 << 10;
 const NOT_STORED: &str = "a change of the schedules has taken effect, but the disk has no room for it, so a restart \
                           would undo it; make room, and repeat the request";
 
-impl From<RequestError> for NotBegun {
-    fn from(error: RequestError) -> NotBegun {
-        NotBegun::Refused(error)
+impl From<RequestError> for TransactionNotBegun {
+    fn from(error: RequestError) -> TransactionNotBegun {
+        TransactionNotBegun::Refused(error)
     }
 }
 
@@ -59,9 +59,11 @@ impl Scheduling<'_> {
         };
         self.set_timer();
         result.or_else(|not_begun| match not_begun {
-            NotBegun::Refused(error) => Err(error),
-            NotBegun::Wait(cause) => Ok(Outcome::wait([cause])),
-            NotBegun::OverTotal(log, over) => capacity::make_room_for_publish(self.cx, self.partitions, &log, &over),
+            TransactionNotBegun::Refused(error) => Err(error),
+            TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
+            TransactionNotBegun::OverTotal(log, over) => {
+                capacity::make_room_for_publish(self.cx, self.partitions, &log, &over)
+            }
         })
     }
 
@@ -78,9 +80,9 @@ impl Scheduling<'_> {
     }
 
     /// A client that repeats a deletion takes this error for success, so it waits until that is durable.
-    fn missing(&self, key: &ScheduleKey) -> NotBegun {
+    fn missing(&self, key: &ScheduleKey) -> TransactionNotBegun {
         if let Some(log) = self.log_with_unforced_changes() {
-            return NotBegun::Wait(WakeCondition::Durable(log.key().partition));
+            return TransactionNotBegun::Wait(WakeCondition::Durable(log.key().partition));
         }
         let sentence = format!("topic {} has no schedule {}; plimsoll schedule list shows all", key.topic, key.name);
         RequestError::new(ErrorKind::NoSchedule, sentence).into()
@@ -97,7 +99,7 @@ impl Scheduling<'_> {
         topic_number: u64,
         definition: &ScheduleDefinition,
         before: Option<Schedule>,
-    ) -> Result<Outcome, NotBegun> {
+    ) -> Result<HandlerOutcome, TransactionNotBegun> {
         let definition = Rc::new(self.checked(key, definition)?);
         let now_ms = self.now_ms();
         let schedule = match &before {
@@ -165,7 +167,7 @@ impl Scheduling<'_> {
         key: &ScheduleKey,
         before: Schedule,
         pauses: bool,
-    ) -> Result<Outcome, NotBegun> {
+    ) -> Result<HandlerOutcome, TransactionNotBegun> {
         if before.is_paused == pauses {
             return Ok(self.reply(op, key, false));
         }
@@ -177,7 +179,7 @@ impl Scheduling<'_> {
         Ok(self.reply(op, key, true))
     }
 
-    fn delete(&mut self, op: &Operation, key: &ScheduleKey) -> Result<Outcome, NotBegun> {
+    fn delete(&mut self, op: &Operation, key: &ScheduleKey) -> Result<HandlerOutcome, TransactionNotBegun> {
         self.schedules.changed_until = self.store(key, None)?;
         audit_schedule(self.cx, &op.caller, "SCHEDULE_DELETED", key, None);
         let view = ScheduleView { next: Vec::new(), problem: None, is_changed: Some(true), ..self.view(op, key) };
@@ -186,7 +188,12 @@ impl Scheduling<'_> {
     }
 
     /// It is answered as a publish.
-    fn run_now(&mut self, op: &Operation, key: &ScheduleKey, before: Schedule) -> Result<Outcome, NotBegun> {
+    fn run_now(
+        &mut self,
+        op: &Operation,
+        key: &ScheduleKey,
+        before: Schedule,
+    ) -> Result<HandlerOutcome, TransactionNotBegun> {
         // The schedule remembers only its latest job, so later runs would overlap the earlier one too.
         if let Some(queue) = blocking_queue(self.partitions, key, &before) {
             let sentence = format!(
@@ -206,20 +213,20 @@ impl Scheduling<'_> {
         let asked = self.cx.default_level();
         let reply = PendingReply::Published { batch: None, since: op.received, asked };
         partition.log().wait(self.cx.awaited_level(asked), offset, op.id, reply);
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
-    fn reply(&mut self, op: &Operation, key: &ScheduleKey, is_changed: bool) -> Outcome {
+    fn reply(&mut self, op: &Operation, key: &ScheduleKey, is_changed: bool) -> HandlerOutcome {
         let view = ScheduleView { is_changed: Some(is_changed), ..self.view(op, key) };
         self.answer_when_durable(op, view)
     }
 
     /// A request that changes nothing waits too: it may repeat one that is not durable yet.
-    fn answer_when_durable(&mut self, op: &Operation, view: ScheduleView) -> Outcome {
+    fn answer_when_durable(&mut self, op: &Operation, view: ScheduleView) -> HandlerOutcome {
         let reply = Reply::Schedules([view].into());
-        let Some(log) = self.log_with_unforced_changes() else { return Outcome::Done(reply) };
+        let Some(log) = self.log_with_unforced_changes() else { return HandlerOutcome::Done(reply) };
         log.wait(Level::Durable, self.schedules.changed_until - 1, op.id, PendingReply::Held);
         self.cx.outbox.push(op.id, Output::Held(reply));
-        Outcome::Pending
+        HandlerOutcome::Pending
     }
 }

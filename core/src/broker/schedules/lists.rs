@@ -1,7 +1,7 @@
 //! What SCHEDULES and METRICS tell of schedules.
 
 use super::runs::{SCHEDULE_WORK, blocking_queue};
-use super::table::{Entry, first_key_of};
+use super::table::{ScheduleEntry, first_key_of};
 use super::{Schedules, Scheduling, has_lost_topic};
 use crate::access::Right;
 use crate::api::{Reply, ScheduleFilter, ScheduleView};
@@ -9,7 +9,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::format::names;
 use crate::format::schedule::ScheduleKey;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation};
 use crate::recurrence::show_in_utc;
 use alloc::format;
 use alloc::string::String;
@@ -92,7 +92,7 @@ impl Scheduling<'_> {
             }
         }
         self.cx.io.spend(keys.len() as u64 * SCHEDULE_WORK + meter::bytes(bytes));
-        Ok(Outcome::Done(Reply::Schedules(keys.iter().map(|key| self.view(op, key)).collect())))
+        Ok(HandlerOutcome::Done(Reply::Schedules(keys.iter().map(|key| self.view(op, key)).collect())))
     }
 
     pub(super) fn view(&mut self, op: &Operation, key: &ScheduleKey) -> ScheduleView {
@@ -119,14 +119,14 @@ impl Scheduling<'_> {
     }
 }
 
-fn late_ms(entry: &Entry, now_ms: i64) -> Option<u64> {
+fn late_ms(entry: &ScheduleEntry, now_ms: i64) -> Option<u64> {
     let delay = entry.delay.as_ref()?;
     let late_ms = now_ms.saturating_sub(delay.due_ms);
     (delay.reason.is_some() || late_ms >= LATE_MS).then_some(late_ms.max(1) as u64)
 }
 
 /// Why a schedule does not run at its times.
-fn delay_of(entry: &Entry, now_ms: i64) -> Option<String> {
+fn delay_of(entry: &ScheduleEntry, now_ms: i64) -> Option<String> {
     if let Err(reason) = &entry.recurrence {
         return Some(reason.clone());
     }

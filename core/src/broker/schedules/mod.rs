@@ -29,7 +29,7 @@ pub(super) use load::{LoadedSchedules, load_at_start};
 use super::BrokerTaskResult;
 use super::catalogue::Catalogue;
 use crate::api::{Content, Level, Publish};
-use crate::commit_log::{CommitLog, NotBegun};
+use crate::commit_log::{CommitLog, TransactionNotBegun};
 use crate::context::Context;
 use crate::context::tasks::Tasks;
 use crate::error::{Code, RequestError};
@@ -39,7 +39,7 @@ use crate::format::schedule::{Schedule, ScheduleKey};
 use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::{LogHandle, defaults};
 use crate::maintenance::Maintenance;
-use crate::operation::{Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, WakeCondition};
 use crate::partition::Partitions;
 use crate::units::{Instant, Offset};
 use table::ScheduleTable;
@@ -103,24 +103,24 @@ impl Scheduling<'_> {
     }
 
     /// The log of schedules. The first call begins step 1.
-    fn log(&mut self) -> Result<LogHandle, NotBegun> {
+    fn log(&mut self) -> Result<LogHandle, TransactionNotBegun> {
         let Scheduling { cx, partitions, catalogue, maintenance, .. } = self;
         let mut step = maintenance.enable_features(cx, FrameFeatures::SCHEDULES);
-        if let Ok(Outcome::Done(_)) = step {
+        if let Ok(HandlerOutcome::Done(_)) = step {
             if let Some(partition) = partitions.named(SCHEDULES) {
                 return Ok(partition.log().clone());
             }
             step = catalogue.begin_creation(cx, partitions, SCHEDULES, defaults::of_commits(), "");
         }
         Err(match step {
-            Ok(Outcome::Wait(mut wait)) => NotBegun::Wait(wait.causes.remove(0)),
+            Ok(HandlerOutcome::Wait(mut wait)) => TransactionNotBegun::Wait(wait.causes.remove(0)),
             Ok(_) => unreachable!("a creation waits"),
-            Err(error) => NotBegun::Refused(error),
+            Err(error) => TransactionNotBegun::Refused(error),
         })
     }
 
     /// Stores a schedule without a job, or with `None` its removal. Returns the offset after that message.
-    fn store(&mut self, key: &ScheduleKey, schedule: Option<&Schedule>) -> Result<Offset, NotBegun> {
+    fn store(&mut self, key: &ScheduleKey, schedule: Option<&Schedule>) -> Result<Offset, TransactionNotBegun> {
         let log = self.log()?;
         let admission = log.admit(Sender::Patient(BROKER), &mut None, &note(key, schedule));
         self.cx.pump_soon(log.key());
@@ -129,9 +129,9 @@ impl Scheduling<'_> {
                 log.want_durable(self.cx, Offset(offset));
                 Ok(Offset(offset + 1))
             }
-            Admission::Refused(error) => Err(NotBegun::Refused(error)),
-            Admission::OverTotal(over) => Err(NotBegun::OverTotal(log, over)),
-            Admission::Wait | Admission::Known(_) => Err(NotBegun::Wait(WakeCondition::Room(log.key()))),
+            Admission::Refused(error) => Err(TransactionNotBegun::Refused(error)),
+            Admission::OverTotal(over) => Err(TransactionNotBegun::OverTotal(log, over)),
+            Admission::Wait | Admission::Known(_) => Err(TransactionNotBegun::Wait(WakeCondition::Room(log.key()))),
         }
     }
 }

@@ -8,7 +8,7 @@ use super::{Scheduling, has_lost_topic, note};
 use crate::api::{Attributes, Body, Content, Level, Publish, TopicPartition};
 use crate::broker::{BrokerTaskResult, capacity};
 use crate::budget::meter;
-use crate::commit_log::NotBegun;
+use crate::commit_log::TransactionNotBegun;
 use crate::context::notice::Notice;
 use crate::context::timers::Timer;
 use crate::effect::FieldValue;
@@ -130,7 +130,7 @@ impl Scheduling<'_> {
         }
     }
 
-    fn skip(&mut self, key: &ScheduleKey, schedule: Schedule) -> Result<(), NotBegun> {
+    fn skip(&mut self, key: &ScheduleKey, schedule: Schedule) -> Result<(), TransactionNotBegun> {
         let schedule = Schedule { skipped: schedule.skipped + 1, ..schedule };
         self.store(key, Some(&schedule))?;
         self.schedules.table.entry(key).update(schedule);
@@ -139,9 +139,9 @@ impl Scheduling<'_> {
     }
 
     /// Publishes the run of the time `schedule.after_ms`.
-    fn publish_due(&mut self, key: &ScheduleKey, schedule: Schedule) -> Result<(), NotBegun> {
+    fn publish_due(&mut self, key: &ScheduleKey, schedule: Schedule) -> Result<(), TransactionNotBegun> {
         if self.cx.may_be_superseded() || self.cx.lacks_store {
-            return Err(NotBegun::Refused(RequestError::new(Code::NoCopies, MAY_BE_SUPERSEDED)));
+            return Err(TransactionNotBegun::Refused(RequestError::new(Code::NoCopies, MAY_BE_SUPERSEDED)));
         }
         let job = job_of(key, &schedule.definition, schedule.after_ms, true);
         self.publish(key, Schedule { last_ms: Some(schedule.after_ms), ..schedule }, &job).map(drop)
@@ -153,11 +153,11 @@ impl Scheduling<'_> {
         key: &ScheduleKey,
         schedule: Schedule,
         job: &Publish,
-    ) -> Result<(PartitionId, Offset), NotBegun> {
+    ) -> Result<(PartitionId, Offset), TransactionNotBegun> {
         let schedules = self.log()?;
         // The topic may have lost its priorities since the schedule was set.
         let priority = schedule.definition.priority.min(self.partitions.priorities_of(&key.topic).saturating_sub(1));
-        let partition = self.partitions.for_publish(&key.topic, priority, job).map_err(NotBegun::Refused)?;
+        let partition = self.partitions.for_publish(&key.topic, priority, job).map_err(TransactionNotBegun::Refused)?;
         let (id, index, log) = (partition.id(), partition.index(), partition.log().clone());
         // The import of what a takeover has set aside can have brought this run.
         let known = log.known(job).map(|first| Offset(first.offset));
@@ -178,11 +178,11 @@ impl Scheduling<'_> {
     }
 
     /// Notes why a run is not published, and returns when to try again.
-    fn postpone(&mut self, key: &ScheduleKey, due_ms: i64, obstacle: NotBegun) -> i64 {
+    fn postpone(&mut self, key: &ScheduleKey, due_ms: i64, obstacle: TransactionNotBegun) -> i64 {
         let refusal = match obstacle {
-            NotBegun::Wait(_) => None,
-            NotBegun::Refused(error) => Some(error),
-            NotBegun::OverTotal(_, over) => capacity::make_room(self.cx, self.partitions, &over).err(),
+            TransactionNotBegun::Wait(_) => None,
+            TransactionNotBegun::Refused(error) => Some(error),
+            TransactionNotBegun::OverTotal(_, over) => capacity::make_room(self.cx, self.partitions, &over).err(),
         };
         let reason = refusal.map(|error| names::unescape_in_sentence(&error.sentence));
         let is_new = self.schedules.table.entry(key).delay.as_ref().is_none_or(|delay| delay.reason.is_none());

@@ -16,7 +16,7 @@ pub(super) const AT_ONCE: i64 = i64::MIN;
 const SET_BACK_MS_MAX: i64 = 86_400_000;
 
 /// A schedule, with what is not stored.
-pub(super) struct Entry {
+pub(super) struct ScheduleEntry {
     pub(super) stored: Schedule,
     /// The error: this version does not know the zone.
     pub(super) recurrence: Result<Recurrence, String>,
@@ -37,7 +37,7 @@ pub(super) struct Delay {
     pub(super) reason: Option<String>,
 }
 
-impl Entry {
+impl ScheduleEntry {
     /// Its runs count from this time, if the clock shows `now_ms`.
     pub(super) fn counts_after(&self, now_ms: i64) -> i64 {
         let after_ms = self.set_back_ms.unwrap_or(self.stored.after_ms.min(now_ms));
@@ -64,7 +64,7 @@ impl Entry {
 
 /// All schedules, and the time at which each is due.
 pub(super) struct ScheduleTable {
-    entries: OrderedMap<ScheduleKey, Box<Entry>>,
+    entries: OrderedMap<ScheduleKey, Box<ScheduleEntry>>,
     /// By wall time.
     agenda: OrderedSet<(i64, ScheduleKey)>,
     zones: Zones,
@@ -86,16 +86,19 @@ impl ScheduleTable {
         self.memory.bytes()
     }
 
-    pub(super) fn get(&self, key: &ScheduleKey) -> Option<&Entry> {
+    pub(super) fn get(&self, key: &ScheduleKey) -> Option<&ScheduleEntry> {
         self.entries.get(key).map(Box::as_ref)
     }
 
     /// The key must be in the table.
-    pub(super) fn entry(&mut self, key: &ScheduleKey) -> &mut Entry {
+    pub(super) fn entry(&mut self, key: &ScheduleKey) -> &mut ScheduleEntry {
         self.entries.get_mut(key).expect("it was looked up")
     }
 
-    pub(super) fn from(&self, first: Bound<&ScheduleKey>) -> impl Iterator<Item = (&ScheduleKey, &Entry)> + use<'_> {
+    pub(super) fn from(
+        &self,
+        first: Bound<&ScheduleKey>,
+    ) -> impl Iterator<Item = (&ScheduleKey, &ScheduleEntry)> + use<'_> {
         self.entries.range::<ScheduleKey>((first, Bound::Unbounded)).map(|(key, entry)| (key, &**entry))
     }
 
@@ -113,7 +116,7 @@ impl ScheduleTable {
         self.remove(key);
         let recurrence = self.recurrence_of(&stored.definition);
         self.entry_bytes += memory_of(key, &stored.definition);
-        let entry = Entry {
+        let entry = ScheduleEntry {
             stored,
             recurrence,
             delay: None,

@@ -1,7 +1,7 @@
 //! The heartbeat of a modern group. One that is refused changes nothing.
 
 use super::ModernGroup;
-use super::member::Member;
+use super::member::ModernMember;
 use crate::api::{HeartbeatResult, MemberAssignment, MemberHeartbeat, ResolvedTopics};
 use crate::budget::meter;
 use crate::budget::reserve::StateGrowth;
@@ -65,7 +65,7 @@ impl ModernGroup {
         }
         let resolution = heartbeat.resolution.as_ref().filter(|resolution| resolution.subscription == subscription);
         let is_resolved =
-            |it: &Member| it.resolved == Some(conditions.version) && it.state.subscription == subscription;
+            |it: &ModernMember| it.resolved == Some(conditions.version) && it.state.subscription == subscription;
         let needs_resolution = resolution.is_none() && (joins || !member.is_some_and(is_resolved));
         let expires = cx.now().after_ms(conditions.session_ms);
         if needs_resolution {
@@ -118,13 +118,13 @@ impl ModernGroup {
     }
 
     /// An equal value that a member has in this field, or else the value itself.
-    fn shared<T: Eq>(&self, value: Arc<T>, field: fn(&Member) -> &Arc<T>) -> Arc<T> {
+    fn shared<T: Eq>(&self, value: Arc<T>, field: fn(&ModernMember) -> &Arc<T>) -> Arc<T> {
         let known = distinct(self.members.values().map(|member| field(member))).find(|known| **known == value);
         known.cloned().unwrap_or(value)
     }
 
     /// The member that sends this heartbeat, or whose place it takes. `None`: it joins as a new one.
-    fn find(&self, heartbeat: &MemberHeartbeat) -> Result<Option<(&String, &Member)>, KafkaError> {
+    fn find(&self, heartbeat: &MemberHeartbeat) -> Result<Option<(&String, &ModernMember)>, KafkaError> {
         let by_id = self.members.get_key_value(&heartbeat.member).map(|(id, member)| (id, &**member));
         let holder = heartbeat.instance.as_deref().and_then(|instance| self.holder_of(instance));
         let rival = holder.filter(|(id, _)| **id != heartbeat.member).map(|(_, member)| member);
@@ -152,7 +152,7 @@ impl ModernGroup {
 
     /// A client that joins has no partitions. It takes over the target of the member `before`. Returns its id.
     fn join(&mut self, cx: &Context, op: &Operation, heartbeat: &MemberHeartbeat, before: Option<&str>) -> String {
-        let mut member = Member::default();
+        let mut member = ModernMember::default();
         if let Some(before) = before.and_then(|id| self.remove(id)) {
             member.target = before.target;
             member.state.topics = before.state.topics;
@@ -256,7 +256,7 @@ impl ModernGroup {
     }
 }
 
-fn subscription_after(member: Option<&Member>, heartbeat: &MemberHeartbeat) -> Arc<Subscription> {
+fn subscription_after(member: Option<&ModernMember>, heartbeat: &MemberHeartbeat) -> Arc<Subscription> {
     let known = member.filter(|_| heartbeat.epoch != MemberHeartbeat::JOIN);
     let mut subscription = known.map(|member| member.state.subscription.clone()).unwrap_or_default();
     if let Some(names) = &heartbeat.names {

@@ -17,7 +17,7 @@ const LATE_REPORT_MS: u64 = 30_000;
 
 /// One member of a modern group, with its current and its target assignment.
 #[derive(Default)]
-pub(super) struct Member {
+pub(super) struct ModernMember {
     pub(super) state: MemberState,
     /// What the assignor wants it to have.
     pub(super) target: OrderedSet<TopicIdPartition>,
@@ -47,9 +47,10 @@ pub(super) struct Reconciliation {
     pub(super) needs_new_epoch: bool,
 }
 
-impl Member {
-    pub(super) fn restore(state: MemberState) -> Member {
-        let mut member = Member { target: state.assigned.keys().copied().collect(), state, ..Member::default() };
+impl ModernMember {
+    pub(super) fn restore(state: MemberState) -> ModernMember {
+        let mut member =
+            ModernMember { target: state.assigned.keys().copied().collect(), state, ..ModernMember::default() };
         member.count_texts();
         member
     }

@@ -27,7 +27,7 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 use assignor::Candidate;
-use member::{ENTRY_BYTES, Member};
+use member::{ENTRY_BYTES, ModernMember};
 
 /// The memory for a group with the longest name, and for a topic beside its name (P13).
 const GROUP_BYTES: usize = 4096;
@@ -39,7 +39,7 @@ pub(super) struct ModernGroup {
     pub(super) group_type: GroupType,
     /// No member has a higher one.
     pub(super) epoch: i32,
-    members: OrderedMap<String, Box<Member>>,
+    members: OrderedMap<String, Box<ModernMember>>,
     /// Those to which a member subscribes, or of which one had a partition when the targets were computed.
     topics: SubscribedTopics,
     /// Those to which a member subscribes.
@@ -162,13 +162,13 @@ impl ModernGroup {
 
     // ---- targets ----
 
-    fn holder_of(&self, instance: &str) -> Option<(&String, &Member)> {
+    fn holder_of(&self, instance: &str) -> Option<(&String, &ModernMember)> {
         let found = self.members.iter().find(|(_, member)| member.state.instance.as_deref() == Some(instance));
         found.map(|(id, member)| (id, &**member))
     }
 
     /// Frees its partitions.
-    fn remove(&mut self, id: &str) -> Option<Box<Member>> {
+    fn remove(&mut self, id: &str) -> Option<Box<ModernMember>> {
         let member = self.members.remove(id)?;
         self.changes.note(id, self.members.len());
         for partition in member.state.owned() {

@@ -1,7 +1,7 @@
 //! Turns a consumer group into the text that is stored, and back (`format/consumer_group.rs`).
 
 use super::ModernGroup;
-use super::member::Member;
+use super::member::ModernMember;
 use crate::format::consumer_group::{ConsumersWriter, StoredConsumers, Subscription, distinct};
 use crate::format::group_parts::Text;
 use crate::group_type::GroupType;
@@ -22,7 +22,7 @@ impl ModernGroup {
         share_equal(members.values_mut().map(|state| &mut state.topics));
         ModernGroup {
             taken: members.values().flat_map(|state| state.owned().copied()).collect(),
-            members: members.into_iter().map(|(id, state)| (id, Box::new(Member::restore(state)))).collect(),
+            members: members.into_iter().map(|(id, state)| (id, Box::new(ModernMember::restore(state)))).collect(),
             topics,
             ..ModernGroup::new(GroupType::Consumer, epoch)
         }
@@ -80,7 +80,7 @@ impl ModernGroup {
     }
 }
 
-fn addresses(member: &Member) -> Addresses {
+fn addresses(member: &ModernMember) -> Addresses {
     (Arc::as_ptr(&member.state.subscription), Arc::as_ptr(&member.state.topics))
 }
 

@@ -1,7 +1,7 @@
 //! Describes a modern group and its members.
 
 use super::ModernGroup;
-use super::member::Member;
+use super::member::ModernMember;
 use crate::api::{GroupState, GroupView, MemberDetails, MemberView, TopicAssignment, TopicIdPartition};
 use crate::group_type::GroupType;
 use crate::ordered::{OrderedMap, OrderedSet};
@@ -45,7 +45,7 @@ impl ModernGroup {
         view
     }
 
-    pub(super) fn assignment_of(&self, member: &Member) -> Vec<TopicAssignment> {
+    pub(super) fn assignment_of(&self, member: &ModernMember) -> Vec<TopicAssignment> {
         if self.group_type == GroupType::Consumer {
             return self.by_topic(member.state.assigned.keys().copied());
         }
@@ -58,7 +58,7 @@ impl ModernGroup {
     }
 
     /// With the partitions that it has to revoke.
-    fn owned_by(&self, member: &Member) -> Vec<TopicAssignment> {
+    fn owned_by(&self, member: &ModernMember) -> Vec<TopicAssignment> {
         if member.state.revoking.is_empty() {
             return self.assignment_of(member);
         }

@@ -11,7 +11,7 @@
 use super::delays::DelayGuard;
 use super::ids::PendingChange;
 use super::markers::PendingMarker;
-use super::{InFlight, NotDone, TransactionStorage, partitions_of};
+use super::{NotDone, TransactionStorage, UnforcedChange, partitions_of};
 use crate::api::{Content, Level, OperationId, Publish, Reply};
 use crate::budget::meter;
 use crate::commit_log::{NoRecord, TransactionOutcome};
@@ -44,7 +44,7 @@ const RECORD_WAIT_MS: u64 = 1_000;
 const KEPT_COMMITS_MAX: u64 = 256;
 
 /// An operation, and its result when the change is safe.
-pub(super) struct Requester<'a> {
+pub(super) struct ChangeRequester<'a> {
     pub(super) op: &'a Operation,
     pub(super) result: Result<Reply, RequestError>,
 }
@@ -67,7 +67,7 @@ impl Coordinator {
         storage: &mut TransactionStorage<'_>,
         id: &Arc<str>,
         reason: AbortReason,
-        requester: Option<Requester<'_>>,
+        requester: Option<ChangeRequester<'_>>,
     ) -> Result<(), NotDone> {
         let entry = &self.transactions.ids.entries[id];
         let (state, is_open) = (&entry.state, entry.state.is_open());
@@ -97,7 +97,7 @@ impl Coordinator {
         storage: &mut TransactionStorage<'_>,
         id: &Arc<str>,
         mut next: IdState,
-        requester: Option<Requester<'_>>,
+        requester: Option<ChangeRequester<'_>>,
     ) -> Result<(), NotDone> {
         let op = requester.as_ref().map(|requester| requester.op);
         next.last_break = self.transactions.last_break;
@@ -133,7 +133,7 @@ impl Coordinator {
         let before = mem::replace(&mut entry.state, next);
         entry.change = Some(Box::new(PendingChange { before, reply, unmarked, markers: 0 }));
         self.transactions.ids.put(id, entry);
-        self.transactions.in_flight.push_back(InFlight { id: id.clone(), end: log.next(), log });
+        self.transactions.in_flight.push_back(UnforcedChange { id: id.clone(), end: log.next(), log });
         Ok(())
     }
 
@@ -221,7 +221,7 @@ impl Coordinator {
     /// The durable watermark of some log has moved. The groups must have got their offsets.
     #[inline]
     pub(in crate::coordinator) fn continue_changes(&mut self, cx: &mut Context, partitions: &Partitions, key: LogKey) {
-        while let Some(InFlight { id, .. }) =
+        while let Some(UnforcedChange { id, .. }) =
             self.transactions.in_flight.pop_front_if(|it| it.log.key() == key && it.end <= it.log.durable())
         {
             self.state_is_durable(cx, partitions, &id);

@@ -34,7 +34,7 @@ use crate::context::Context;
 use crate::error::{KafkaError, RequestError};
 use crate::format::transactional_id::TransactionParts;
 use crate::log::LogHandle;
-use crate::operation::{HandlerResult, LastBatchId, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, LastBatchId, WakeCondition};
 use crate::ordered::OrderedMap;
 use crate::partition::Partitions;
 use crate::units::{Instant, Offset};
@@ -49,7 +49,7 @@ pub(super) struct Transactions {
     ids: TransactionalIds,
     expiry: Expiry,
     /// The ids whose last message is not durable yet, in the order of these messages.
-    in_flight: VecDeque<InFlight>,
+    in_flight: VecDeque<UnforcedChange>,
     markers: MarkerQueue,
     /// For a force of the coordinator's own file all ids count as one sender. A producer writes to other logs in
     /// between, so each time it would look like a new one, and the force would wait for its former self.
@@ -67,7 +67,7 @@ pub(super) struct Transactions {
     timed_out: u64,
 }
 
-struct InFlight {
+struct UnforcedChange {
     id: Arc<str>,
     log: LogHandle,
     /// The offset after the message.
@@ -118,7 +118,7 @@ impl NotDone {
     pub(crate) fn into_result(self) -> HandlerResult {
         match self {
             NotDone::Failed(error) => Err(error),
-            NotDone::Wait(cause) => Ok(Outcome::wait([cause])),
+            NotDone::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The rules of the protocol (KIP-98, KIP-360, KIP-447): which request leads to which state.
 
-use super::changes::{AbortReason, REVOKED_EPOCH, Requester, answer, ms_since, report_abort, wait_for_room};
+use super::changes::{AbortReason, ChangeRequester, REVOKED_EPOCH, answer, ms_since, report_abort, wait_for_room};
 use super::ids::{ID_BYTES, IdEntry, memory_of};
 use super::{NotDone, TransactionStorage, partitions_of};
 use crate::api::{Commit, Content, MemberIdentity, Publish, Reply, TopicPartition, TransactionCommand};
@@ -15,7 +15,7 @@ use crate::format::record_batch::PRODUCER_BITS;
 use crate::format::transactional_id::{IdState, ProducerEpoch, TransactionParts, TransactionStage};
 use crate::group_type::GroupType;
 use crate::log::create::new_log_id;
-use crate::operation::{Operation, Outcome, WakeCondition};
+use crate::operation::{HandlerOutcome, Operation, WakeCondition};
 use crate::partition::Partitions;
 use alloc::boxed::Box;
 use alloc::format;
@@ -42,7 +42,7 @@ impl Coordinator {
         op: &Operation,
         id: &Arc<str>,
         command: &TransactionCommand,
-    ) -> Result<Outcome, NotDone> {
+    ) -> Result<HandlerOutcome, NotDone> {
         if !matches!(command, TransactionCommand::AuthorizeId) {
             self.check_loaded(cx, storage.partitions)?;
         }
@@ -52,10 +52,12 @@ impl Coordinator {
         let is_changing = self.transactions.ids.get(id).is_some_and(|entry| entry.change.is_some());
         let call = &mut IdRequest { cx, storage, op, id };
         match command {
-            TransactionCommand::AuthorizeId => return Ok(Outcome::Done(Reply::Done)),
+            TransactionCommand::AuthorizeId => return Ok(HandlerOutcome::Done(Reply::Done)),
             TransactionCommand::DescribeTransaction => {
                 let view = self.transactions.view(call.cx, call.storage.partitions, op, id);
-                return Ok(Outcome::Done(Reply::Transaction(Box::new(view.ok_or(KafkaError::NoTransactionalId)?))));
+                return Ok(HandlerOutcome::Done(Reply::Transaction(Box::new(
+                    view.ok_or(KafkaError::NoTransactionalId)?,
+                ))));
             }
             // Kafka answers CONCURRENT_TRANSACTIONS here, which costs the client a backoff.
             _ if is_changing => return Err(NotDone::Wait(WakeCondition::Transaction(id.clone()))),
@@ -85,11 +87,11 @@ impl Coordinator {
                 if open.is_none_or(|state| serial.is_some_and(|serial| serial != state.serial)) {
                     return Err(KafkaError::InvalidTransactionState.into());
                 }
-                let requester = Requester { op, result: Ok(Reply::Done) };
+                let requester = ChangeRequester { op, result: Ok(Reply::Done) };
                 self.fence(call.cx, call.storage, id, AbortReason::Operator, Some(requester))?;
             }
         }
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// The serial of the transaction to which a batch belongs. The batch must get its offset in the same step, and has
@@ -173,7 +175,7 @@ impl Coordinator {
         }
         next.producer = raised.unwrap_or_else(|| new_producer(call.cx));
         call.storage.commit_log.prepare(call.cx);
-        let requester = Requester { op: call.op, result: Ok(Reply::Initialized(next.producer)) };
+        let requester = ChangeRequester { op: call.op, result: Ok(Reply::Initialized(next.producer)) };
         self.store_state(call.cx, call.storage, call.id, next, Some(requester))?;
         self.transactions.ids.set_user(call.id, call.op.caller.principal().name());
         if let Some(age_ms) = aborted_age_ms {
@@ -259,7 +261,7 @@ impl Coordinator {
         }
         entry.delays.check_step(call.op)?;
         if commits && !is_complete(call.storage.partitions, &entry.state)? {
-            let requester = Requester { op: call.op, result: Err(KafkaError::FencedProducer.into()) };
+            let requester = ChangeRequester { op: call.op, result: Err(KafkaError::FencedProducer.into()) };
             return self.fence(call.cx, call.storage, call.id, AbortReason::LostRecords, Some(requester));
         }
         let next =
@@ -285,7 +287,7 @@ impl Coordinator {
         let (object, bytes_before) = (format_args!("transaction {}", call.id), memory_of(&before.parts));
         let added_bytes = bytes.saturating_sub(bytes_before) as u64;
         call.cx.memory.admit(StateGrowth { object, bytes: bytes_before as u64, added_bytes })?;
-        let requester = Requester { op: call.op, result: Ok(result) };
+        let requester = ChangeRequester { op: call.op, result: Ok(result) };
         self.store_state(call.cx, call.storage, call.id, next, Some(requester))
     }
 }

@@ -10,7 +10,7 @@ use crate::coordinator::Coordinator;
 use crate::error::KafkaError;
 use crate::format::features::FrameFeatures;
 use crate::format::transactional_id::{ProducerEpoch, TransactionStage};
-use crate::operation::{Operation, Outcome};
+use crate::operation::{HandlerOutcome, Operation};
 use crate::partition::Partitions;
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -59,7 +59,7 @@ impl Coordinator {
         only_open: bool,
         with_blockers: bool,
         after: Option<&str>,
-    ) -> Result<Outcome, NotDone> {
+    ) -> Result<HandlerOutcome, NotDone> {
         // `plimsoll status` asks too, and need not wait for the groups of a broker that never had a transaction.
         if cx.io.enabled_features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
             self.check_loaded(cx, partitions)?;
@@ -90,7 +90,7 @@ impl Coordinator {
                 break;
             }
         }
-        Ok(Outcome::Done(Reply::Transactions(TransactionPage { page, next })))
+        Ok(HandlerOutcome::Done(Reply::Transactions(TransactionPage { page, next })))
     }
 
     /// See the command `FindTransaction`.
@@ -101,7 +101,7 @@ impl Coordinator {
         op: &Operation,
         place: &TopicPartition,
         producer: ProducerEpoch,
-    ) -> Result<Outcome, NotDone> {
+    ) -> Result<HandlerOutcome, NotDone> {
         self.check_loaded(cx, partitions)?;
         partitions.at(place)?;
         let ids = &self.transactions.ids;
@@ -114,7 +114,7 @@ impl Coordinator {
             return Err(KafkaError::OldProducerEpoch.into());
         }
         let view = self.transactions.view(cx, partitions, op, id).expect("just found");
-        Ok(Outcome::Done(Reply::Transaction(Box::new(view))))
+        Ok(HandlerOutcome::Done(Reply::Transaction(Box::new(view))))
     }
 }
 

@@ -7,7 +7,7 @@
 //!   standby has. No acknowledgement has counted yet.
 //! - While it closes: the record and all that was acknowledged, or only the feature.
 
-use super::format::Record;
+use super::format::RelayRecord;
 use super::sender::Stage;
 use crate::copies::store::read_text;
 use crate::copies::{SharedCopies, until};
@@ -23,7 +23,7 @@ use alloc::format;
 pub(crate) enum StoredRecord {
     /// The store has everything that was answered.
     None,
-    Valid(Record),
+    Valid(RelayRecord),
     Damaged,
 }
 
@@ -38,7 +38,7 @@ pub(crate) async fn read(store: &Io) -> IoResult<StoredRecord> {
     match read_text(store, &layout::in_copy(root, layout::RELAY_RECORD)).await {
         Ok(text) => Ok(match text.filter(|text| !text.is_empty()) {
             None => StoredRecord::None,
-            Some(text) => Record::parse(&text).map_or(StoredRecord::Damaged, StoredRecord::Valid),
+            Some(text) => RelayRecord::parse(&text).map_or(StoredRecord::Damaged, StoredRecord::Valid),
         }),
         Err(error) if error.kind == IoErrorKind::LostContent => Ok(StoredRecord::Damaged),
         Err(error) => Err(error),

@@ -4,7 +4,7 @@
 //! What is on disk if the power fails: every acknowledged block, then perhaps a torn one. Segments that were trimmed
 //! and logs that were removed can come back. The store names none of those, or has their changes.
 
-use super::format::{Batch, Block, parse_segment_name, segment_path};
+use super::format::{RelayBatch, RelayBlock, parse_segment_name, segment_path};
 use super::replay::RelayEnd;
 use super::sender::{RelayChannel, RelayState};
 use crate::context::Context;
@@ -35,7 +35,7 @@ const RETRY_MS: u64 = 5_000;
 const HANDSHAKE_MS: u64 = 1_000;
 
 /// One connection to the primary.
-struct Session {
+struct RelayLogSession {
     connected: Instant,
     /// The first bytes of a batch.
     inbox: Vec<u8>,
@@ -46,7 +46,7 @@ struct Session {
     received: u64,
     /// The last position that is forced. `None`: the empty log is not forced yet.
     forced: Option<u64>,
-    /// See [`Batch::confirmed`].
+    /// See [`RelayBatch::confirmed`].
     confirmed: u64,
     base: u64,
     /// `None` while a task has it, or before it is created.
@@ -60,7 +60,7 @@ enum RelayResult {
 
 pub(crate) struct RelayLog {
     pub(crate) channel: RelayChannel,
-    session: Option<Session>,
+    session: Option<RelayLogSession>,
     /// At most one runs, so a sweep never meets a log that is being created.
     tasks: Tasks<RelayResult>,
     /// When the last session ended, if the disk may have a log that is no longer needed.
@@ -107,7 +107,7 @@ impl RelayLog {
             RelayState::Open(id) => (Some(id), own == Some(id)),
         };
         // The primary has closed the connection, and the network has lost that.
-        let is_known = |session: &Session| session.connected.after_ms(HANDSHAKE_MS) <= asked;
+        let is_known = |session: &RelayLogSession| session.connected.after_ms(HANDSHAKE_MS) <= asked;
         if self.session.as_ref().is_some_and(is_known) && (named.is_none() || named != own) {
             return self.close(cx.now());
         }
@@ -137,7 +137,7 @@ impl RelayLog {
                 self.close(cx.now());
                 if is_standby {
                     self.channel = RelayChannel::default();
-                    self.session = Some(Session::new(cx.now()));
+                    self.session = Some(RelayLogSession::new(cx.now()));
                 }
             }
             RelayEvent::Received(bytes) => {
@@ -210,9 +210,9 @@ impl RelayLog {
     }
 }
 
-impl Session {
-    fn new(connected: Instant) -> Session {
-        Session {
+impl RelayLogSession {
+    fn new(connected: Instant) -> RelayLogSession {
+        RelayLogSession {
             connected,
             inbox: Vec::new(),
             id: None,
@@ -229,7 +229,7 @@ impl Session {
     fn take_in(&mut self, bytes: &[u8]) -> bool {
         self.inbox.extend_from_slice(bytes);
         let mut input = &self.inbox[..];
-        while let Some(Batch { last, confirmed, body }) = Batch::decode(&mut input) {
+        while let Some(RelayBatch { last, confirmed, body }) = RelayBatch::decode(&mut input) {
             if self.id.is_none() {
                 let Ok(id) = LogId::try_from(body) else { return false };
                 (self.id, self.base) = (Some(id), last);
@@ -303,7 +303,7 @@ impl LogWriter {
             return Err(IoError { kind: IoErrorKind::Other, detail: "it is full".into() });
         }
         let bytes =
-            Block { previous: self.last, last: block.last, changes: &block.changes }.encode(self.id, block.align);
+            RelayBlock { previous: self.last, last: block.last, changes: &block.changes }.encode(self.id, block.align);
         self.append(&home, bytes.into()).await?;
         self.last = block.last;
         Ok(self)

@@ -4,7 +4,7 @@
 //! record is written before and after each change of a name. So the next attempt repeats either writes, which gives
 //! the same bytes, or that one change, which finds its work done.
 
-use super::format::{Action, Block, Change, Record, parse_segment_name, segment_path};
+use super::format::{RelayAction, RelayBlock, RelayChange, RelayRecord, parse_segment_name, segment_path};
 use super::record::{self, StoredRecord, lacks_relay_log};
 use crate::copies::transfer::ResyncError;
 use crate::effect::{Effect, IoError, IoErrorKind};
@@ -45,7 +45,7 @@ struct LogReader<'a> {
 }
 
 impl<'a> LogReader<'a> {
-    async fn open(home: &'a Io, record: Record, known_end: Option<RelayEnd>) -> IoResult<LogReader<'a>> {
+    async fn open(home: &'a Io, record: RelayRecord, known_end: Option<RelayEnd>) -> IoResult<LogReader<'a>> {
         let mut bases = VecDeque::new();
         for entry in list_or_nothing(home, layout::RELAY).await? {
             let Some((_, base)) = parse_segment_name(&entry.name).filter(|(id, _)| *id == record.id) else {
@@ -84,7 +84,7 @@ impl<'a> LogReader<'a> {
         }
         let file = read_whole(self.home, &segment_path(self.id, base)).await?.unwrap_or_default();
         let (mut input, mut changes) = (&file[..], Vec::new());
-        while let Some(block) = Block::find(&mut input, self.id) {
+        while let Some(block) = RelayBlock::find(&mut input, self.id) {
             // A later block was written only after the missing one had been forced, so that one is not torn.
             if block.previous > self.end {
                 self.defect = Some(DAMAGED);
@@ -147,14 +147,14 @@ fn damaged_record() -> IoError {
     lacks_relay_log("the store's record of that log is damaged")
 }
 
-fn decode_all(mut input: &[u8]) -> IoResult<Vec<Change<'_>>> {
-    let is_known = |change: &Change<'_>| match change.action {
-        Action::Feature { name } => FrameFeatures::named(name).is_some(),
+fn decode_all(mut input: &[u8]) -> IoResult<Vec<RelayChange<'_>>> {
+    let is_known = |change: &RelayChange<'_>| match change.action {
+        RelayAction::Feature { name } => FrameFeatures::named(name).is_some(),
         _ => layout::is_in(change.path, layout::TOPICS),
     };
     let mut changes = Vec::new();
     while !input.is_empty() {
-        changes.push(Change::decode(&mut input).filter(is_known).ok_or_else(|| IoError {
+        changes.push(RelayChange::decode(&mut input).filter(is_known).ok_or_else(|| IoError {
             kind: IoErrorKind::Other,
             detail: "its relay log needs a feature that this version lacks; upgrade this machine".into(),
         })?);
@@ -166,7 +166,7 @@ fn decode_all(mut input: &[u8]) -> IoResult<Vec<Change<'_>>> {
 struct StoreWriter<'a> {
     store: &'a Io,
     /// Its position is that of the last change that was carried out or gathered.
-    record: Record,
+    record: RelayRecord,
     record_file: OpenFile,
     open: OrderedMap<String, OpenFile>,
     /// Changes of open files that go to the store together.
@@ -174,17 +174,17 @@ struct StoreWriter<'a> {
 }
 
 impl<'a> StoreWriter<'a> {
-    async fn open(store: &'a Io, record: Record) -> IoResult<StoreWriter<'a>> {
+    async fn open(store: &'a Io, record: RelayRecord) -> IoResult<StoreWriter<'a>> {
         let opened = OpenFile::open(store, layout::RELAY_RECORD).await?;
         let (record_file, _) = opened.ok_or_else(|| missing(layout::RELAY_RECORD))?;
         Ok(StoreWriter { store, record, record_file, open: OrderedMap::new(), gathered: Vec::new() })
     }
 
-    async fn carry_out(&mut self, Change { position, path, action }: Change<'_>) -> IoResult<()> {
+    async fn carry_out(&mut self, RelayChange { position, path, action }: RelayChange<'_>) -> IoResult<()> {
         match action {
-            Action::Feature { name } => return self.add_feature(name).await,
+            RelayAction::Feature { name } => return self.add_feature(name).await,
             _ if position <= self.record.position => {}
-            Action::Write { .. } | Action::Reserve { .. } | Action::Truncate { .. } => {
+            RelayAction::Write { .. } | RelayAction::Reserve { .. } | RelayAction::Truncate { .. } => {
                 self.change_file(path, action).await?;
                 self.record.position = position;
             }
@@ -209,7 +209,7 @@ impl<'a> StoreWriter<'a> {
         membership::list_features(self.store, true).await.map_err(StorageError::into_error)
     }
 
-    async fn change_file(&mut self, path: &str, action: Action<'_>) -> IoResult<()> {
+    async fn change_file(&mut self, path: &str, action: RelayAction<'_>) -> IoResult<()> {
         if !self.open.contains_key(path) {
             match OpenFile::open(self.store, path).await? {
                 Some((opened, _)) => drop(self.open.insert(path.into(), opened)),
@@ -220,36 +220,38 @@ impl<'a> StoreWriter<'a> {
         }
         let file = self.open.get(path).expect("it is open now").file;
         self.gathered.push(match action {
-            Action::Write { at, bytes } => Effect::Write { file, position: at, bytes: Bytes::copy_from_slice(bytes) },
-            Action::Reserve { at, length } => Effect::Reserve { file, position: at, length },
-            Action::Truncate { length } => Effect::Truncate { file, length },
+            RelayAction::Write { at, bytes } => {
+                Effect::Write { file, position: at, bytes: Bytes::copy_from_slice(bytes) }
+            }
+            RelayAction::Reserve { at, length } => Effect::Reserve { file, position: at, length },
+            RelayAction::Truncate { length } => Effect::Truncate { file, length },
             _ => unreachable!("the caller has matched the action"),
         });
         Ok(())
     }
 
     /// As the store's follower does, this also removes an index that only the store has.
-    async fn change_name(&mut self, path: &str, action: Action<'_>) -> IoResult<()> {
-        let other = if let Action::Rename { to } = action { to } else { path };
+    async fn change_name(&mut self, path: &str, action: RelayAction<'_>) -> IoResult<()> {
+        let other = if let RelayAction::Rename { to } = action { to } else { path };
         self.open.retain(|open, _| !layout::is_in(open, path) && !layout::is_in(open, other));
         let store = self.store;
         let changed = match action {
-            Action::Create => {
+            RelayAction::Create => {
                 store.remove(path).await?;
                 OpenFile::create(store, path.into()).await.map(drop)
             }
-            Action::Remove => {
+            RelayAction::Remove => {
                 if path.ends_with(layout::LOG_SUFFIX) {
                     store.remove(&layout::index_of(path)).await?;
                 }
                 store.remove(path).await
             }
-            Action::Rename { to } => store.rename(path, to).await,
-            Action::MakeDir => store.make_dir(path).await,
-            Action::RemoveDir => store.call(Effect::RemoveDir { path: path.into() }).await.map(drop),
+            RelayAction::Rename { to } => store.rename(path, to).await,
+            RelayAction::MakeDir => store.make_dir(path).await,
+            RelayAction::RemoveDir => store.call(Effect::RemoveDir { path: path.into() }).await.map(drop),
             _ => unreachable!("the caller has matched the action"),
         };
-        let may_be_done = matches!(action, Action::Rename { .. } | Action::RemoveDir);
+        let may_be_done = matches!(action, RelayAction::Rename { .. } | RelayAction::RemoveDir);
         changed.or_else(|error| if may_be_done && error.kind == IoErrorKind::NotFound { Ok(()) } else { Err(error) })
     }
 

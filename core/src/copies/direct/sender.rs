@@ -8,7 +8,7 @@
 //!    that log, so the standby's acknowledgements count.
 //! 3. When the connection ends, they count no more. The record is removed once the store has all earlier changes.
 
-use super::format::{Action, Batch, Change, Record, take_number};
+use super::format::{RelayAction, RelayBatch, RelayChange, RelayRecord, take_number};
 use crate::budget::account::Reservation;
 use crate::copies::names::FilePaths;
 use crate::copies::stream::StreamEntry;
@@ -91,7 +91,7 @@ struct SentBatch {
     sent_ns: u64,
 }
 
-struct Session {
+struct RelaySession {
     id: LogId,
     stage: Stage,
     /// The relay log has the changes after this position.
@@ -114,7 +114,7 @@ struct Session {
 
 pub(crate) struct Relay {
     pub(crate) channel: RelayChannel,
-    session: Option<Session>,
+    session: Option<RelaySession>,
     /// The task that writes or removes the record.
     pub(crate) task: Option<TaskId>,
     /// The features of the format that the next change may need.
@@ -143,12 +143,16 @@ impl Relay {
     }
 
     /// The session's record for a store that has everything up to `position`.
-    pub(in crate::copies) fn record_at(&self, position: u64) -> Option<Record> {
-        self.session.as_ref().map(|session| Record { id: session.id, position, acknowledged: session.acknowledged })
+    pub(in crate::copies) fn record_at(&self, position: u64) -> Option<RelayRecord> {
+        self.session.as_ref().map(|session| RelayRecord {
+            id: session.id,
+            position,
+            acknowledged: session.acknowledged,
+        })
     }
 
     /// Whether a store with this record and the relay log together have everything that was acknowledged.
-    pub(in crate::copies) fn continues(&self, record: Record) -> bool {
+    pub(in crate::copies) fn continues(&self, record: RelayRecord) -> bool {
         self.session.as_ref().is_some_and(|it| it.id == record.id && it.told_confirmed <= record.position)
     }
 
@@ -176,7 +180,7 @@ impl Relay {
     }
 
     /// The session while its connection lasts.
-    fn connected(&mut self) -> Option<&mut Session> {
+    fn connected(&mut self) -> Option<&mut RelaySession> {
         self.session.as_mut().filter(|session| !matches!(session.stage, Stage::Closed { .. }))
     }
 
@@ -186,8 +190,8 @@ impl Relay {
     pub(in crate::copies) fn begin(&mut self, now_ns: u64, id: LogId, base: u64) {
         debug_assert!(self.session.is_none(), "a session begins only when the store names no earlier one");
         self.channel = RelayChannel::default();
-        self.channel.outbox.push(encode(Batch { last: base, confirmed: 0, body: &id }));
-        self.session = Some(Session {
+        self.channel.outbox.push(encode(RelayBatch { last: base, confirmed: 0, body: &id }));
+        self.session = Some(RelaySession {
             id,
             stage: Stage::Connecting,
             base,
@@ -238,8 +242,8 @@ impl Relay {
     /// `has_store`: the store is a member, so it has no record without a session.
     pub(in crate::copies) fn state(&self, has_store: bool, is_wanted: bool) -> RelayState {
         match &self.session {
-            Some(Session { id, stage: Stage::Connecting | Stage::Recording, .. }) => RelayState::Opening(*id),
-            Some(Session { id, stage: Stage::Counting, .. }) => RelayState::Open(*id),
+            Some(RelaySession { id, stage: Stage::Connecting | Stage::Recording, .. }) => RelayState::Opening(*id),
+            Some(RelaySession { id, stage: Stage::Counting, .. }) => RelayState::Open(*id),
             None if has_store && is_wanted => RelayState::Wanted,
             None if has_store => RelayState::Unneeded,
             _ => RelayState::Unknown,
@@ -264,7 +268,7 @@ impl Relay {
         let bytes_before = batch.body.len();
         if core::mem::replace(&mut session.told_features, features) != features {
             for name in features.names() {
-                Change { action: Action::Feature { name }, path: "", ..change }.encode(&mut batch.body);
+                RelayChange { action: RelayAction::Feature { name }, path: "", ..change }.encode(&mut batch.body);
             }
         }
         change.encode(&mut batch.body);
@@ -290,14 +294,14 @@ impl Relay {
             && let Some(QueuedBatch { first, last, body }) =
                 session.queued.pop_front_if(|batch| batch.first <= needed || batch.body.len() >= BATCH_BYTES)
         {
-            self.channel.outbox.push(encode(Batch { last, confirmed, body: &body }));
+            self.channel.outbox.push(encode(RelayBatch { last, confirmed, body: &body }));
             session.sent.push_back(SentBatch { first, last, bytes: body.len() as u64, sent_ns: now_ns });
             session.sent_bytes += body.len() as u64;
             session.told_confirmed = confirmed;
         }
         // An idle standby is to trim its relay log too.
         if session.told_confirmed < confirmed && session.sent.is_empty() {
-            self.channel.outbox.push(encode(Batch { last: session.acknowledged, confirmed, body: &[] }));
+            self.channel.outbox.push(encode(RelayBatch { last: session.acknowledged, confirmed, body: &[] }));
             session.told_confirmed = confirmed;
         }
     }
@@ -324,26 +328,26 @@ impl Relay {
     }
 }
 
-fn encode(batch: Batch<'_>) -> Bytes {
+fn encode(batch: RelayBatch<'_>) -> Bytes {
     let mut out = Vec::with_capacity(batch.body.len() + 20);
     batch.encode(&mut out);
     out.into()
 }
 
 /// `None`: the entry changes no name in the topics, and no file that has one there.
-fn change_of<'a>(entry: &'a StreamEntry, names: &'a FilePaths) -> Option<Change<'a>> {
+fn change_of<'a>(entry: &'a StreamEntry, names: &'a FilePaths) -> Option<RelayChange<'a>> {
     let (path, action) = match &entry.effect {
-        Effect::Write { file, position, bytes } => (names.path(*file)?, Action::Write { at: *position, bytes }),
+        Effect::Write { file, position, bytes } => (names.path(*file)?, RelayAction::Write { at: *position, bytes }),
         Effect::Reserve { file, position, length } => {
-            (names.path(*file)?, Action::Reserve { at: *position, length: *length })
+            (names.path(*file)?, RelayAction::Reserve { at: *position, length: *length })
         }
-        Effect::Truncate { file, length } => (names.path(*file)?, Action::Truncate { length: *length }),
-        Effect::Create { path, .. } => (path.as_str(), Action::Create),
-        Effect::Remove { path } => (path.as_str(), Action::Remove),
-        Effect::Rename { from, to } => (from.as_str(), Action::Rename { to }),
-        Effect::MakeDir { path } => (path.as_str(), Action::MakeDir),
-        Effect::RemoveDir { path } => (path.as_str(), Action::RemoveDir),
+        Effect::Truncate { file, length } => (names.path(*file)?, RelayAction::Truncate { length: *length }),
+        Effect::Create { path, .. } => (path.as_str(), RelayAction::Create),
+        Effect::Remove { path } => (path.as_str(), RelayAction::Remove),
+        Effect::Rename { from, to } => (from.as_str(), RelayAction::Rename { to }),
+        Effect::MakeDir { path } => (path.as_str(), RelayAction::MakeDir),
+        Effect::RemoveDir { path } => (path.as_str(), RelayAction::RemoveDir),
         _ => return None,
     };
-    Some(Change { position: entry.position, path, action })
+    Some(RelayChange { position: entry.position, path, action })
 }

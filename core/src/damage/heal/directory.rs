@@ -17,7 +17,7 @@ use crate::format::features::FrameFeatures;
 use crate::format::frame::{HEADER_BYTES, LogId};
 use crate::format::history::{Epoch, History, Removal};
 use crate::format::topic_file::{self, FileError, TopicToml};
-use crate::format::watermark::{self, Slot, Watermark};
+use crate::format::watermark::{self, Watermark, WatermarkSlot};
 use crate::format::{layout, names};
 use crate::io::opened::OpenFile;
 use crate::io::reading::read_whole;
@@ -427,7 +427,7 @@ impl DirectoryHealer {
         let slots =
             Watermark::read(&read_whole(&self.io, &path).await.map_err(StorageError::Halt)?.unwrap_or_default());
         let Some(marked) = slots.current().filter(|_| slots.is_marked_clean()) else { return Ok(()) };
-        let slot = Slot { sequence: marked.sequence + 1, clean: false, ..marked };
+        let slot = WatermarkSlot { sequence: marked.sequence + 1, clean: false, ..marked };
         self.is_inspection_stale = true;
         files::replace(&self.io, dir, &path, watermark::new_file(&slot).into()).await
     }

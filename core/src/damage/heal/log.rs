@@ -20,7 +20,7 @@ use crate::damage::records::RecordCursor;
 use crate::format::frame::{LogId, Salt};
 use crate::format::history::History;
 use crate::format::topic_file::TopicToml;
-use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::format::watermark::{self, SEQUENCE_UNFINISHED, WatermarkSlot};
 use crate::format::{layout, offset_file, producers};
 use crate::io::reading::list_or_nothing;
 use crate::io::{Io, StorageError};
@@ -66,8 +66,8 @@ pub(super) struct HealPlan<'a> {
     sources: Vec<&'a HealSource>,
     /// The indexes of the sources that are left out of `sources`, because they are too far ahead.
     pub(super) unconnected: Vec<usize>,
-    slot: Option<Slot>,
-    segments: Vec<NewSegment>,
+    slot: Option<WatermarkSlot>,
+    segments: Vec<SegmentToHeal>,
     /// The base offset of the last segment, if no directory has that file.
     missing_base: Option<u64>,
     /// As [`RecordMerger::leaders`].
@@ -93,7 +93,7 @@ pub(super) struct HealPlan<'a> {
     pub(super) has_failed: bool,
 }
 
-struct NewSegment {
+struct SegmentToHeal {
     offsets: Range<u64>,
     hole: Option<u64>,
     from: String,
@@ -179,7 +179,7 @@ impl<'a> SuspectLog<'a> {
             // A higher start is a recorded removal. What is below it may be gone from every copy.
             if slot.is_none_or(|own| self.end.is_none() && own.start < other.start) || self.ends_before(other.start) {
                 let durable = slot.map_or(other.durable, |own| own.durable.max(other.start));
-                (plan.slot, plan.slot_from) = (Some(Slot { durable, ..*other }), Some(*source));
+                (plan.slot, plan.slot_from) = (Some(WatermarkSlot { durable, ..*other }), Some(*source));
             }
         }
         plan.lacks_metadata = plan.slot.is_none();
@@ -306,7 +306,7 @@ impl<'a> SuspectLog<'a> {
             let is_damaged = self.end.is_none() || (next.is_some() && !is_closed_now);
             if gains || (hole.is_none() && (is_missing || is_closed_now || (merged.is_flawed && is_damaged))) {
                 let hole = hole.filter(|hole| *hole < end);
-                plan.segments.push(NewSegment {
+                plan.segments.push(SegmentToHeal {
                     offsets: base..end,
                     hole,
                     from: joined(merged.sources),
@@ -500,13 +500,14 @@ impl<'a> SuspectLog<'a> {
             // The repair that follows must know which of the missing messages were durable. So must a start after a
             // crash, if this heal drops messages before it has fetched the ones that replace them.
             let durable = if plan.hole.is_some() || plan.drops_own { plan.evidence } else { slot.durable };
-            let slot = Slot { sequence: slot.sequence.max(SEQUENCE_UNFINISHED) + 1, durable, clean: false, ..slot };
+            let slot =
+                WatermarkSlot { sequence: slot.sequence.max(SEQUENCE_UNFINISHED) + 1, durable, clean: false, ..slot };
             stage.replace(io, &layout::watermark(into), watermark::new_file(&slot).into()).await?;
             healed.extend(plan.slot_from.map(|source| HealedFile { file, from: source.name.clone(), kept }));
         }
         let mut merger = self.merger(&plan.sources).await;
         merger.leaders = Some(plan.leaders.clone().unwrap_or_default());
-        for NewSegment { offsets, hole, from, is_damaged, removed_below } in &plan.segments {
+        for SegmentToHeal { offsets, hole, from, is_damaged, removed_below } in &plan.segments {
             merger.removed_below = *removed_below;
             let (file, path) = (layout::segment(dir, offsets.start), layout::segment(into, offsets.start));
             let tmp = layout::healing(&path);

@@ -16,7 +16,7 @@ use crate::effect::CopyId;
 use crate::format::frame::Salt;
 use crate::format::{layout, topic_file};
 use crate::io::{Io, StorageError};
-use crate::log::healing::NewSegment;
+use crate::log::healing::HealedSegment;
 use crate::log::{LogHandle, clean, files};
 use crate::ordered::OrderedSet;
 use crate::recovery::data_format::write_format;
@@ -45,7 +45,7 @@ pub(crate) enum HealResult {
     /// The file is intact, or is not needed any more.
     Done,
     /// The log must use this new segment file from now on.
-    Segment(NewSegment),
+    Segment(HealedSegment),
     /// Nothing was changed, for this reason.
     Failed(String),
 }
@@ -119,7 +119,7 @@ impl<C: RunningCopies> FileHealer<C> {
             put_in_place(io, &tmp, &path).await?;
             tell(io, &path, kept, &joined(merged.sources));
             let SegmentWriter { file: NewFile { open, length, .. }, index, removed, .. } = out;
-            Ok(HealResult::Segment(NewSegment {
+            Ok(HealResult::Segment(HealedSegment {
                 base: offsets.start,
                 file: open.keep_open(),
                 end: length,

@@ -10,7 +10,7 @@
 
 use super::epoch;
 use super::originals::{PreRepairView, READ_BYTES};
-use super::plan::{DamagedRange, FileContent, NewSegment, RepairPlan};
+use super::plan::{DamagedRange, FileContent, RepairPlan, RepairedSegment};
 use crate::damage::new_file::{NewFile, put_in_place};
 use crate::damage::salvage::{Piece, Salvage};
 use crate::effect::IoError;
@@ -114,7 +114,7 @@ async fn keep(originals: &PreRepairView, folder: &str, path: &str) -> Result<(),
     put_in_place(io, &tmp, &target).await
 }
 
-async fn write_segment(kept: &PreRepairView, segment: &NewSegment, mut out: NewFile) -> Result<(), StorageError> {
+async fn write_segment(kept: &PreRepairView, segment: &RepairedSegment, mut out: NewFile) -> Result<(), StorageError> {
     let mut expected = segment.offsets.start;
     let mut spare = commit_record::frames(&segment.spare).peekable();
     let mut fill = |out: &mut NewFile, mut from: u64, end: u64| {
@@ -162,7 +162,7 @@ async fn write_segment(kept: &PreRepairView, segment: &NewSegment, mut out: NewF
 
 /// Appends `frame` to `out` with `payload`. If its transaction is committed but has lost its marker, appends the
 /// settled payload instead, which needs no marker.
-fn append(out: &mut Vec<u8>, segment: &NewSegment, frame: &Frame<'_>, payload: &[u8]) {
+fn append(out: &mut Vec<u8>, segment: &RepairedSegment, frame: &Frame<'_>, payload: &[u8]) {
     let is_committed = frame.transaction().is_some_and(|transaction| segment.committed.contains(&transaction));
     let settled = if is_committed { packed::settled_payload(frame) } else { None };
     frame::seal(out, segment.salt, frame.offset, settled.as_deref().unwrap_or(payload));

@@ -8,10 +8,10 @@ use super::identify::{FoundLog, RepairError, identify};
 use super::originals::PreRepairView;
 use super::plan::{DamagedRange, FileContent, RepairPlan};
 use super::segments::{self, SegmentContent};
-use crate::format::commit_record::{self, Entry};
+use crate::format::commit_record::{self, CommitEntry};
 use crate::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::format::layout::{self, LogName};
-use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::format::watermark::{self, SEQUENCE_UNFINISHED, WatermarkSlot};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::recovery::Tool;
 use crate::recovery::inspect::MISSING_LOG;
@@ -36,7 +36,7 @@ impl RecordReader {
         Tool::running(|io| async move {
             let originals = PreRepairView { io, kept_in: None, created: Default::default() };
             let is_expected = format_file::read(&originals).await.map_err(|error| error.to_string())?.had_commit_log;
-            let found = CommitLog::read(&originals, is_expected, LogId::default()).await;
+            let found = FoundCommitLog::read(&originals, is_expected, LogId::default()).await;
             let Some((log, redo)) = found.map_err(RepairError::into_message)? else { return Ok(Records::default()) };
             let mut lost = log.plan().repair.hurts;
             lost.retain(|hurt| log.has_cost_records(hurt));
@@ -58,7 +58,7 @@ impl Records {
 }
 
 /// The commit log as it was found.
-pub(super) struct CommitLog {
+pub(super) struct FoundCommitLog {
     log: FoundLog,
     found: Vec<SegmentContent>,
     /// The records that a start reads after the repair, from the commit log's start offset on, as encoded frames.
@@ -67,14 +67,14 @@ pub(super) struct CommitLog {
     withdrawn: OrderedSet<(LogId, String)>,
 }
 
-impl CommitLog {
+impl FoundCommitLog {
     /// Reads the commit log. Returns `None` if the directory has none and `is_expected` is false. `new_id` is the id
     /// that the commit log gets if its own is lost.
     pub(super) async fn read(
         originals: &PreRepairView,
         is_expected: bool,
         new_id: LogId,
-    ) -> Result<Option<(CommitLog, Redo)>, RepairError> {
+    ) -> Result<Option<(FoundCommitLog, Redo)>, RepairError> {
         let name = LogName::topic(layout::COMMIT_LOG);
         if !is_expected && originals.list(&name.dir()).await?.is_empty() {
             return Ok(None);
@@ -87,7 +87,7 @@ impl CommitLog {
             }
         };
         let mut found = segments::read(originals, &log, &mut collect).await?;
-        let is_first = |slot: Option<Slot>| slot.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED);
+        let is_first = |slot: Option<WatermarkSlot>| slot.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED);
         if is_first(log.slots.running) && is_first(log.slots.anchored) && records.is_empty() {
             // The creation of the commit log was not finished, and the next start removes it.
             if !is_expected && log.toml_damage.is_none() && !found.is_empty() {
@@ -107,7 +107,7 @@ impl CommitLog {
             // A record that does not parse is ignored here, and `plan` drops it.
             redo.add(&record);
         }
-        Ok(Some((CommitLog { log, found, records, withdrawn: OrderedSet::new() }, redo)))
+        Ok(Some((FoundCommitLog { log, found, records, withdrawn: OrderedSet::new() }, redo)))
     }
 
     /// Whether the commit log's start offset is lost, so that it is unknown which records a checkpoint has freed. A
@@ -180,7 +180,8 @@ impl CommitLog {
         if log.is_watermark_damaged {
             let path = layout::watermark(&log.dir);
             let sequence = log.slots.current().map_or(SEQUENCE_UNFINISHED, |slot| slot.sequence) + 1;
-            let slot = Slot { log_id: log.toml.log_id, sequence, start: log.start(), durable: end, clean: false };
+            let slot =
+                WatermarkSlot { log_id: log.toml.log_id, sequence, start: log.start(), durable: end, clean: false };
             let note =
                 if self.has_lost_its_start() { "nothing shows whether the newest records are missing" } else { "" };
             plan.note_damaged_file(&log.name, &path, "watermark-unreadable", note.into());
@@ -202,19 +203,19 @@ impl CommitLog {
         !hurt.lost.is_empty() || is_end_unknown
     }
 
-    fn is_withdrawn(&self, entry: &Entry<'_>) -> bool {
-        matches!(entry, Entry::Ack { log, group, .. } if self.withdrawn.contains(&(*log, (*group).into())))
+    fn is_withdrawn(&self, entry: &CommitEntry<'_>) -> bool {
+        matches!(entry, CommitEntry::Ack { log, group, .. } if self.withdrawn.contains(&(*log, (*group).into())))
     }
 
-    fn without_withdrawn(&self, record: &Frame<'_>, entries: &[Entry<'_>]) -> Vec<u8> {
+    fn without_withdrawn(&self, record: &Frame<'_>, entries: &[CommitEntry<'_>]) -> Vec<u8> {
         let mut payload = record.payload[..PREFIX_BYTES].to_vec();
         for entry in entries.iter().filter(|entry| !self.is_withdrawn(entry)) {
             match entry {
-                Entry::Frames { log, bytes } => {
+                CommitEntry::Frames { log, bytes } => {
                     commit_record::begin_frames(&mut payload, log, bytes.len() as u64);
                     payload.extend_from_slice(bytes);
                 }
-                Entry::Ack { log, group, offset } => commit_record::encode_ack(&mut payload, log, group, *offset),
+                CommitEntry::Ack { log, group, offset } => commit_record::encode_ack(&mut payload, log, group, *offset),
             }
         }
         payload

@@ -14,7 +14,7 @@ use crate::format::layout::{self, LogName};
 use crate::format::producers;
 use crate::format::search::derive_salt;
 use crate::format::topic_file::{FileError, TopicToml};
-use crate::format::watermark::{Slot, Watermark};
+use crate::format::watermark::{Watermark, WatermarkSlot};
 use crate::log::history;
 use crate::ordered::OrderedMap;
 use crate::recovery::redo::{PendingRedo, Redo};
@@ -179,7 +179,7 @@ pub(super) async fn identify(
         Some(_) => settings::salvaged(&name, &[], anew),
         None => settings::salvaged(&name, &text, anew),
     };
-    let ours = |slot: &Slot| slot.log_id == id && slot.start <= slot.durable;
+    let ours = |slot: &WatermarkSlot| slot.log_id == id && slot.start <= slot.durable;
     let slots = Watermark { running: raw.running.filter(ours), anchored: raw.anchored.filter(ours) };
     is_watermark_damaged |= slots.current().is_none();
     let pending = redo.take(&id);

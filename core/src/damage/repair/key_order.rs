@@ -7,7 +7,7 @@ use super::identify::FoundLog;
 use super::originals::PreRepairView;
 use super::segments;
 use crate::effect::IoError;
-use crate::format::backlog::Entry;
+use crate::format::backlog::BacklogEntry;
 use crate::format::frame::Frame;
 use crate::format::queue_state::QueueState;
 use crate::ordered::OrderedMap;
@@ -31,7 +31,7 @@ pub(super) async fn restore(
         let may_be_early = job.is_scheduled() && kept.deliveries == 0;
         if kept.dying.is_some() || (is_first && !may_be_early) {
             first_of_key.insert(job.key, job.offset);
-            state.backlog.insert(Entry { due_ms: Entry::TAKEN, ..job });
+            state.backlog.insert(BacklogEntry { due_ms: BacklogEntry::TAKEN, ..job });
         } else {
             state.replayed.pending.remove(&job.offset);
             state.errors.remove(&job.offset);
@@ -45,7 +45,7 @@ async fn pending_with_keys(
     originals: &PreRepairView,
     topic: &FoundLog,
     state: &QueueState,
-) -> Result<Vec<Entry>, IoError> {
+) -> Result<Vec<BacklogEntry>, IoError> {
     let (pending, mut jobs) = (&state.replayed.pending, Vec::new());
     let mut visit = |frame: &Frame<'_>| {
         if pending.range(frame.offset..frame.offset + frame.count).next().is_none() {
@@ -55,7 +55,7 @@ async fn pending_with_keys(
         let Some(plain) = frame.unpack(&mut buffer, originals.io.decoders()) else { return };
         for (offset, message) in plain.messages().into_iter().flatten() {
             if message.key.is_some() && pending.contains_key(&offset) {
-                jobs.push(Entry::of(offset, &message, true));
+                jobs.push(BacklogEntry::of(offset, &message, true));
             }
         }
     };

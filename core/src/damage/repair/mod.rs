@@ -57,7 +57,7 @@ use crate::recovery::{Tool, data_format, staged_heal, vanished};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
-use commit_log::CommitLog;
+use commit_log::FoundCommitLog;
 use identify::RepairError;
 use originals::PreRepairView;
 use plan::RepairPlan;
@@ -158,7 +158,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     let commit_dir = layout::topic(layout::COMMIT_LOG);
     let is_expected = format.had_commit_log || missing.contains(&commit_dir);
     let new_id = survey::new_id(&io, &options, layout::COMMIT_LOG);
-    let found = CommitLog::read(&originals, is_expected, new_id).await.map_err(RepairError::into_message)?;
+    let found = FoundCommitLog::read(&originals, is_expected, new_id).await.map_err(RepairError::into_message)?;
     let (commit_log, redo) = found.unzip();
     // Skip this check when resuming: the interrupted run has passed it, and the files that it kept look damaged.
     if options.topic.is_some()

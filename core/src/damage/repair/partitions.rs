@@ -10,7 +10,7 @@ use crate::format::layout::{self, LogName};
 use crate::format::names;
 use crate::format::offset_file::encode_offset;
 use crate::format::topic_file::TopicToml;
-use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::format::watermark::{self, SEQUENCE_UNFINISHED, WatermarkSlot};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::recovery::inspect::MISSING_LOG;
 use crate::recovery::partitions::{FOREIGN_PARTITION, assemble};
@@ -217,7 +217,7 @@ impl Survey<'_> {
             Some(model) => TopicToml { queue: model.queue, name: model.name.clone(), ..anew },
             None => settings::salvaged(name, &[], anew),
         };
-        let slot = Slot { log_id, sequence: SEQUENCE_UNFINISHED + 1, start: 0, durable: 0, clean: false };
+        let slot = WatermarkSlot { log_id, sequence: SEQUENCE_UNFINISHED + 1, start: 0, durable: 0, clean: false };
         self.plan.write(layout::log_toml(&dir), toml.render().into());
         self.plan.write(layout::watermark(&dir), watermark::new_file(&slot));
         self.plan.write(layout::segment(&dir, 0), Vec::new());

@@ -127,14 +127,14 @@ pub(super) struct FileChange {
 /// The new content of a file.
 pub(super) enum FileContent {
     Metadata(Vec<u8>),
-    Segment(NewSegment),
+    Segment(RepairedSegment),
     /// The file is removed.
     Nothing,
 }
 
 /// A segment that the repair writes. It gets the valid frames of `source`, and the frames of `spare` in the gaps
 /// between them. Lost runs stand for the offsets that are still missing.
-pub(super) struct NewSegment {
+pub(super) struct RepairedSegment {
     pub(super) salt: Salt,
     pub(super) offsets: Range<u64>,
     pub(super) source: Option<SegmentSource>,
@@ -148,7 +148,7 @@ pub(super) struct NewSegment {
     pub(super) committed: OrderedSet<TransactionKey>,
 }
 
-impl NewSegment {
+impl RepairedSegment {
     /// The payload that `frame` has in the new segment. `None`: the frame is dropped.
     pub(super) fn payload_of<'a>(&'a self, frame: &Frame<'a>) -> Option<&'a [u8]> {
         self.replaced.get(&frame.offset).map_or(Some(frame.payload), Option::as_deref)

@@ -17,11 +17,11 @@ use super::correction::{self, BIT_ERROR_BYTES_MAX, CORRECTED, CORRECTED_NOTE};
 use super::identify::FoundLog;
 use super::losses::DamagedBatch;
 use super::originals::{PreRepairFile, PreRepairView, READ_BYTES};
-use super::plan::{DamagedRange, FileChange, FileContent, NewSegment, RepairPlan};
+use super::plan::{DamagedRange, FileChange, FileContent, RepairPlan, RepairedSegment};
 use super::spare::CommitLogFrames;
 use crate::damage::salvage::{Piece, Salvage};
 use crate::effect::IoError;
-use crate::format::commit_record::{self, Entry};
+use crate::format::commit_record::{self, CommitEntry};
 use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Frame, HEADER_BYTES, Invalid, Kind, Salt};
 use crate::format::layout::{self, LogName};
@@ -200,8 +200,8 @@ fn has_client_messages(log: &LogName, frame: &Frame<'_>) -> bool {
     }
     let Some(entries) = commit_record::parse(frame) else { return has_messages(frame) };
     entries.iter().any(|entry| match entry {
-        Entry::Frames { bytes, .. } => commit_record::frames(bytes).any(|frame| has_messages(&frame)),
-        Entry::Ack { .. } => false,
+        CommitEntry::Frames { bytes, .. } => commit_record::frames(bytes).any(|frame| has_messages(&frame)),
+        CommitEntry::Ack { .. } => false,
     })
 }
 
@@ -411,7 +411,7 @@ impl SegmentSurvey<'_> {
         for frame in all {
             frame::seal(&mut frames, salt, frame.offset, frame.payload);
         }
-        let segment = NewSegment {
+        let segment = RepairedSegment {
             salt,
             offsets,
             source,

@@ -1,6 +1,6 @@
 //! Looks at every file of a topic, and plans what must be written again.
 
-use super::commit_log::CommitLog;
+use super::commit_log::FoundCommitLog;
 use super::correction::{self, CORRECTED, CORRECTED_NOTE};
 use super::identify::{FoundLog, RepairError, identify};
 use super::kafka_commits::KafkaCommits;
@@ -18,7 +18,7 @@ use crate::format::offset_file::{encode_offset, parse_offset};
 use crate::format::producers;
 use crate::format::queue_state::QueueState;
 use crate::format::topic_file::TopicToml;
-use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::format::watermark::{self, SEQUENCE_UNFINISHED, WatermarkSlot};
 use crate::io::Io;
 use crate::log::create::new_log_id;
 use crate::ordered::OrderedMap;
@@ -45,7 +45,7 @@ pub(super) struct Survey<'a> {
     pub(super) originals: &'a PreRepairView,
     pub(super) options: &'a Options,
     pub(super) plan: RepairPlan,
-    pub(super) commit_log: Option<CommitLog>,
+    pub(super) commit_log: Option<FoundCommitLog>,
     /// The commit log's records for the logs that have not been surveyed yet.
     pub(super) redo: Redo,
     /// The logs that have lost their id and all frames, so that their records in the commit log can't be identified.
@@ -363,7 +363,8 @@ impl Survey<'_> {
             return;
         }
         let sequence = log.slots.current().map_or(SEQUENCE_UNFINISHED, |slot| slot.sequence) + 1;
-        let slot = Slot { log_id: log.toml.log_id, sequence, start, durable: durable.max(start), clean: false };
+        let slot =
+            WatermarkSlot { log_id: log.toml.log_id, sequence, start, durable: durable.max(start), clean: false };
         self.plan.write(path, watermark::new_file(&slot));
     }
 

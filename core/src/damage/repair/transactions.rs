@@ -10,13 +10,13 @@
 //! | aborted or open | leaves them to the start |
 //! | undecided | changes nothing, and asks the operator |
 
-use super::commit_log::CommitLog;
+use super::commit_log::FoundCommitLog;
 use super::identify::{FoundLog, RepairError, identify};
 use super::kafka_commits::{CoordinatorState, KafkaCommits, NewPartitions};
 use super::losses::LossEvidence;
 use super::originals::PreRepairView;
 use super::outcomes::{Decisions, KnownOutcomes};
-use super::plan::{DamagedRange, FileChange, FileContent, NewSegment, RepairPlan};
+use super::plan::{DamagedRange, FileChange, FileContent, RepairPlan, RepairedSegment};
 use super::segments::SegmentContent;
 use crate::effect::IoError;
 use crate::format::features::FrameFeatures;
@@ -41,7 +41,7 @@ const UNDECIDED: &str = "transaction-undecided";
 /// What the survey has found out about transactions, in all logs.
 #[derive(Default)]
 pub(super) struct TransactionSurvey {
-    logs: Vec<SurveyedLog>,
+    logs: Vec<TransactionalLog>,
     outcomes: KnownOutcomes,
     /// One entry for each client topic or partition that loses offsets.
     losses: Vec<LossEvidence>,
@@ -55,7 +55,7 @@ pub(super) struct TransactionSurvey {
 }
 
 /// A log that has had transactions.
-struct SurveyedLog {
+struct TransactionalLog {
     name: LogName,
     id: LogId,
     unmarked: OrderedMap<TransactionKey, UnmarkedRecords>,
@@ -65,7 +65,7 @@ struct SurveyedLog {
     end: u64,
     /// Plans to rewrite the segments that have unmarked records. One is used only if some of its records must be
     /// settled and the repair does not rewrite the segment anyway.
-    segments: Vec<NewSegment>,
+    segments: Vec<RepairedSegment>,
 }
 
 /// The records of a transaction that has no marker in their log.
@@ -87,7 +87,7 @@ pub(super) struct TransactionTracker<'a> {
     spare: VecDeque<Frame<'a>>,
     next: u64,
     has_runs: bool,
-    /// The transactions without a marker so far. This field and `lost_end` become those of [`SurveyedLog`].
+    /// The transactions without a marker so far. This field and `lost_end` become those of [`TransactionalLog`].
     unmarked: OrderedMap<TransactionKey, UnmarkedRecords>,
     lost_end: u64,
 }
@@ -182,7 +182,11 @@ impl<'a> TransactionTracker<'a> {
 }
 
 impl TransactionSurvey {
-    pub(super) fn new(commit_log: Option<&CommitLog>, redo: &Redo, outdated: OrderedSet<String>) -> TransactionSurvey {
+    pub(super) fn new(
+        commit_log: Option<&FoundCommitLog>,
+        redo: &Redo,
+        outdated: OrderedSet<String>,
+    ) -> TransactionSurvey {
         let has_lost_records = commit_log.is_some_and(|log| log.plan().repair.has_lost_records)
             || outdated.contains(&layout::topic(layout::COMMIT_LOG));
         TransactionSurvey {
@@ -227,7 +231,7 @@ impl TransactionSurvey {
         for segment in found {
             let offsets = segment.base..segment.whole_to;
             if unmarked.values().any(|records| overlap(&records.offsets, &offsets)) {
-                segments.push(NewSegment {
+                segments.push(RepairedSegment {
                     salt: Salt::new(&log.toml.log_id, segment.base),
                     offsets,
                     source: log.segments.get(&segment.base).cloned(),
@@ -238,7 +242,14 @@ impl TransactionSurvey {
                 });
             }
         }
-        self.logs.push(SurveyedLog { name: log.name.clone(), id: log.toml.log_id, unmarked, lost_end, end, segments });
+        self.logs.push(TransactionalLog {
+            name: log.name.clone(),
+            id: log.toml.log_id,
+            unmarked,
+            lost_end,
+            end,
+            segments,
+        });
     }
 
     /// Adds the changes for transactions to an otherwise complete plan, and counts the lost messages. `redo` has the
@@ -376,7 +387,7 @@ impl TransactionSurvey {
     }
 }
 
-impl SurveyedLog {
+impl TransactionalLog {
     /// Whether the plan changes this log's segments, watermark or `producers` file.
     fn is_changed(&self, plan: &RepairPlan) -> bool {
         let dir = self.name.dir();

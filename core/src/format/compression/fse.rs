@@ -37,7 +37,7 @@ impl<'a> BitsFromEnd<'a> {
 
 /// A state of the decoder.
 #[derive(Clone, Copy, Default)]
-pub(super) struct State {
+pub(super) struct FseState {
     pub(super) symbol: u8,
     /// The next state is `base` plus a number of so many bits.
     pub(super) bits: u32,
@@ -45,14 +45,14 @@ pub(super) struct State {
 }
 
 /// Takes the description of an FSE table off the front, and builds the table (section 4.1.1).
-pub(super) fn take_states(input: &mut &[u8], states_max: usize, symbols_max: usize) -> Option<Vec<State>> {
+pub(super) fn take_states(input: &mut &[u8], states_max: usize, symbols_max: usize) -> Option<Vec<FseState>> {
     let (size, shares) = take_distribution(input, states_max).filter(|(_, shares)| shares.len() <= symbols_max)?;
     states(size, &shares)
 }
 
 /// The table for a [distribution](take_distribution).
-pub(super) fn states(size: usize, shares: &[Option<usize>]) -> Option<Vec<State>> {
-    let mut table = alloc::vec![State::default(); size];
+pub(super) fn states(size: usize, shares: &[Option<usize>]) -> Option<Vec<FseState>> {
+    let mut table = alloc::vec![FseState::default(); size];
     let mut spread_end = size;
     for (symbol, share) in (0..).zip(shares) {
         if share.is_none() {

@@ -1,6 +1,6 @@
 //! gzip (RFC 1952). Portable input is one member: librdkafka reads no second one.
 
-use super::{Output, STEP_BYTES, little, take};
+use super::{DecoderOutput, STEP_BYTES, little, take};
 use alloc::boxed::Box;
 use miniz_oxide::inflate::TINFLStatus;
 use miniz_oxide::inflate::core::{self as inflate, DecompressorOxide, inflate_flags};
@@ -15,7 +15,7 @@ const INPUT_BYTES: usize = 2 << 10;
 /// Go's decoder refuses long names and comments.
 const PORTABLE_TEXT_BYTES: usize = 255;
 
-pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
+pub(super) async fn decompress(mut input: &[u8], out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
     out.reserve_for(input);
     let mut end = 0;
     while !input.is_empty() {

@@ -2,8 +2,8 @@
 //!
 //! Portable input is one frame whose blocks are independent and not empty. Java's client reads no other.
 
-use super::lz4_block::{Block, Progress};
-use super::{Output, STEP_BYTES, little, take};
+use super::lz4_block::{Lz4Block, Progress};
+use super::{DecoderOutput, STEP_BYTES, little, take};
 use core::hash::Hasher;
 use twox_hash::XxHash32;
 
@@ -16,11 +16,11 @@ const HAS_INDEPENDENT_BLOCKS: u8 = 32;
 /// In the length of a block.
 const IS_UNCOMPRESSED: usize = 1 << 31;
 
-pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
+pub(super) async fn decompress(mut input: &[u8], out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
     out.reserve_for(input);
     let mut end = 0;
     while !input.is_empty() {
-        let header = Header::take(&mut input)?;
+        let header = Lz4Header::take(&mut input)?;
         out.is_portable &= header.is_portable;
         let (begin, mut content_checksum) = (end, XxHash32::with_seed(0));
         while let length @ 1.. = little(&mut input, 4)? {
@@ -64,9 +64,9 @@ async fn decompress_block(
     bytes_max: usize,
     begin: usize,
     position: usize,
-    out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+    out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>,
 ) -> Option<usize> {
-    let mut block = Block::new(input, position - begin);
+    let mut block = Lz4Block::new(input, position - begin);
     // The room has to be zeroed, so it grows with the content. Some producers announce 4 MiB for the smallest batch.
     let step_bytes = STEP_BYTES.min(8 * input.len());
     let mut needed = position;
@@ -84,15 +84,15 @@ async fn decompress_block(
     Some(begin + block.end - position)
 }
 
-struct Header {
+struct Lz4Header {
     flags: u8,
     block_bytes_max: usize,
     content_bytes: Option<usize>,
     is_portable: bool,
 }
 
-impl Header {
-    fn take(input: &mut &[u8]) -> Option<Header> {
+impl Lz4Header {
+    fn take(input: &mut &[u8]) -> Option<Lz4Header> {
         let whole = *input;
         let [0x04, 0x22, 0x4d, 0x18, flags @ 0x40..0x80, sizes] = *take(input, 6)? else { return None };
         let size_code = sizes >> 4 & 7;
@@ -106,6 +106,6 @@ impl Header {
         }
         let is_portable =
             flags & (RESERVED | HAS_INDEPENDENT_BLOCKS) == HAS_INDEPENDENT_BLOCKS && sizes == size_code << 4;
-        Some(Header { flags, block_bytes_max: 1 << (8 + 2 * size_code), content_bytes, is_portable })
+        Some(Lz4Header { flags, block_bytes_max: 1 << (8 + 2 * size_code), content_bytes, is_portable })
     }
 }

@@ -10,7 +10,7 @@ const SHORT_LITERALS: usize = 16;
 const SHORT_MATCH: usize = 32;
 
 /// A block that is being unpacked. Positions count from the beginning of its frame's content.
-pub(super) struct Block<'a> {
+pub(super) struct Lz4Block<'a> {
     input: &'a [u8],
     begin: usize,
     pub(super) end: usize,
@@ -26,9 +26,9 @@ pub(super) enum Progress {
     NeedsRoom(usize),
 }
 
-impl<'a> Block<'a> {
-    pub(super) fn new(input: &'a [u8], begin: usize) -> Block<'a> {
-        Block { input, begin, end: begin, lowest_source: begin, last_match: None, last_literals: 0 }
+impl<'a> Lz4Block<'a> {
+    pub(super) fn new(input: &'a [u8], begin: usize) -> Lz4Block<'a> {
+        Lz4Block { input, begin, end: begin, lowest_source: begin, last_match: None, last_literals: 0 }
     }
 
     /// Whether it refers to no earlier block, and keeps the margins at its end on which liblz4 relies.
@@ -39,7 +39,7 @@ impl<'a> Block<'a> {
 
     /// Unpacks as many sequences as fit into `content`. `None`: the block is malformed.
     pub(super) fn advance(&mut self, content: &mut [u8]) -> Option<Progress> {
-        let Block { mut input, mut end, mut lowest_source, mut last_match, .. } = *self;
+        let Lz4Block { mut input, mut end, mut lowest_source, mut last_match, .. } = *self;
         let progress = loop {
             let (token, mut rest) = input.split_first()?;
             let (mut literals, match_code) = (usize::from(token >> 4), usize::from(token & 15));
@@ -76,7 +76,7 @@ impl<'a> Block<'a> {
             (input, end) = (rest, position + bytes);
             (lowest_source, last_match) = (lowest_source.min(source), Some(position));
         };
-        *self = Block { input, end, lowest_source, last_match, ..*self };
+        *self = Lz4Block { input, end, lowest_source, last_match, ..*self };
         Some(progress)
     }
 }

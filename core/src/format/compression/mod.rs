@@ -112,7 +112,7 @@ impl Decoders {
     ) -> Result<Decompressed, DecompressError> {
         let (Source::Producer { bytes_max } | Source::Stored { bytes: bytes_max }) = source;
         let is_stored = matches!(source, Source::Stored { .. });
-        let mut output = Output {
+        let mut output = DecoderOutput {
             bytes: Vec::new(),
             bytes_max,
             is_stored,
@@ -189,7 +189,7 @@ pub(crate) fn at_once<T>(steps: impl Future<Output = T>) -> T {
 }
 
 /// What a decoder writes to. Decoders return `None` if the input is malformed or too large.
-struct Output<'a, P> {
+struct DecoderOutput<'a, P> {
     bytes: Vec<u8>,
     bytes_max: usize,
     is_stored: bool,
@@ -200,7 +200,7 @@ struct Output<'a, P> {
     pause: &'a P,
 }
 
-impl<P: AsyncFn(u64, usize)> Output<'_, P> {
+impl<P: AsyncFn(u64, usize)> DecoderOutput<'_, P> {
     /// Allocates for the likely size, because a vector that grows is copied.
     fn reserve_for(&mut self, input: &[u8]) {
         const USUAL_RATIO: usize = 6;

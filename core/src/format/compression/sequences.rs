@@ -1,6 +1,6 @@
 //! Checks that the matches of a zstd frame stay within its window (RFC 8878, section 3.1.1.3.2). No decoder tells that.
 
-use super::fse::{self, BitsFromEnd, State};
+use super::fse::{self, BitsFromEnd, FseState};
 use super::little;
 use alloc::vec::Vec;
 
@@ -28,9 +28,9 @@ const MATCH_LENGTHS: Alphabet =
 #[derive(Default)]
 pub(super) struct Matches {
     window_bytes: usize,
-    literal_lengths: Vec<State>,
-    offsets: Vec<State>,
-    match_lengths: Vec<State>,
+    literal_lengths: Vec<FseState>,
+    offsets: Vec<FseState>,
+    match_lengths: Vec<FseState>,
 }
 
 impl Matches {
@@ -55,7 +55,7 @@ impl Matches {
             return Some(0);
         }
         let mut stream = BitsFromEnd::new(input)?;
-        let mut first = |table: &[State]| Some(table[stream.read(table.len().ilog2())?]);
+        let mut first = |table: &[FseState]| Some(table[stream.read(table.len().ilog2())?]);
         let mut literal_length = first(&self.literal_lengths)?;
         let mut offset = first(&self.offsets)?;
         let mut match_length = first(&self.match_lengths)?;
@@ -76,7 +76,7 @@ impl Matches {
 }
 
 impl Alphabet {
-    fn take_table(&self, input: &mut &[u8], mode: usize, table: &mut Vec<State>) -> Option<()> {
+    fn take_table(&self, input: &mut &[u8], mode: usize, table: &mut Vec<FseState>) -> Option<()> {
         const PREDEFINED: usize = 0;
         const ONE_SYMBOL: usize = 1;
         const DESCRIBED: usize = 2;
@@ -87,7 +87,7 @@ impl Alphabet {
             }
             ONE_SYMBOL => {
                 let symbol = little(input, 1).filter(|symbol| *symbol < self.symbols_max)? as u8;
-                *table = Vec::from([State { symbol, bits: 0, base: 0 }]);
+                *table = Vec::from([FseState { symbol, bits: 0, base: 0 }]);
             }
             DESCRIBED => *table = fse::take_states(input, self.states_max, self.symbols_max)?,
             _ => {}
@@ -96,6 +96,6 @@ impl Alphabet {
     }
 }
 
-fn bits_after(state: State, (first_code, bits): (u8, &[u32])) -> u32 {
+fn bits_after(state: FseState, (first_code, bits): (u8, &[u32])) -> u32 {
     state.symbol.checked_sub(first_code).map_or(0, |index| bits[usize::from(index)])
 }

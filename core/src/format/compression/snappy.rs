@@ -1,13 +1,13 @@
 //! snappy: one raw block, or several in the framing of snappy-java. Portable input has version 1 of that framing, and
 //! no empty block.
 
-use super::{Output, STEP_BYTES, little, repeat, take};
+use super::{DecoderOutput, STEP_BYTES, little, repeat, take};
 use crate::format::varint::varint;
 
 /// A copy of a fixed size is one instruction. So a shorter one takes this size too, and the next overwrites the excess.
 const SHORT_BYTES: usize = 16;
 
-pub(super) async fn decompress(input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
+pub(super) async fn decompress(input: &[u8], out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
     out.reserve_for(input);
     let Some(mut framed) = input.strip_prefix(b"\x82SNAPPY\0") else { return block(input, out).await };
     out.is_portable &= take(&mut framed, 8)? == [0, 0, 0, 1, 0, 0, 0, 1];
@@ -18,7 +18,7 @@ pub(super) async fn decompress(input: &[u8], out: &mut Output<'_, impl AsyncFn(u
     Some(())
 }
 
-async fn block(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
+async fn block(mut input: &[u8], out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
     let (begin, input_bytes) = (out.bytes.len(), input.len());
     let length: usize = varint(&mut input)?.try_into().ok()?;
     out.is_portable &= length > 0 && input_bytes - input.len() <= 5;

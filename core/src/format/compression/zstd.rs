@@ -5,7 +5,7 @@
 
 use super::huffman::CodeLengths;
 use super::sequences::Matches;
-use super::{Output, STEP_BYTES, ZstdDecoder, little, take};
+use super::{DecoderOutput, STEP_BYTES, ZstdDecoder, little, take};
 use alloc::boxed::Box;
 use core::hash::Hasher;
 use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
@@ -32,7 +32,7 @@ const SEQUENCE_BYTES: usize = 4;
 pub(super) async fn decompress(
     mut input: &[u8],
     backend: Option<&dyn ZstdDecoder>,
-    out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+    out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>,
 ) -> Option<()> {
     let whole = input;
     let outline = survey(input, None, out).await;
@@ -67,17 +67,21 @@ pub(super) async fn decompress(
 
 /// Whether no match of the frame that was unpacked into `out` reaches beyond its window, where a consumer's decoder may
 /// have other bytes. libzstd follows any such match, and ruzstd those up to a block beyond.
-async fn stays_in_window(frame: &[u8], header: Header, out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> bool {
+async fn stays_in_window(
+    frame: &[u8],
+    header: ZstdHeader,
+    out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>,
+) -> bool {
     out.bytes.len() <= header.window_bytes
         || survey(frame, Some(&mut Matches::new(header.window_bytes)), out).await.is_some()
 }
 
 /// Unpacks with ruzstd. A window of the output stays in the decoder until the frame ends.
-async fn decompress_frame(input: &mut &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
+async fn decompress_frame(input: &mut &[u8], out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
     // Encoders that don't know the size ask for a large window. No batch that is accepted needs more than the limit.
     let widest_bytes: usize = if out.bytes_max <= 8 << 20 { 8 << 20 } else { 18 << 20 };
     let whole = *input;
-    let header = Header::take(input)?;
+    let header = ZstdHeader::take(input)?;
     let (window_bytes, block_bytes_max) = (header.window_bytes.min(widest_bytes), header.window_bytes.min(BLOCK_BYTES));
     // ruzstd counts only the output beyond its window, but follows matches into all that was not read from it. So it is
     // told a window of one block, which shows the size of each block.
@@ -133,7 +137,7 @@ impl BlockSizes<'_> {
         &mut self,
         earlier_blocks: &[u8],
         end: usize,
-        out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+        out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>,
     ) -> Option<()> {
         if out.is_portable && end > self.bytes_max {
             let begin = match self.last_end.replace(end) {
@@ -150,7 +154,7 @@ impl BlockSizes<'_> {
 async fn content_bytes_of(
     header: &[u8],
     mut blocks: &[u8],
-    out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+    out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>,
 ) -> Option<usize> {
     const EMPTY_LAST_BLOCK_AND_CHECKSUM: &[u8] = &[1, 0, 0, 0, 0, 0, 0];
     let mut decoder = Box::new(FrameDecoder::new());
@@ -164,14 +168,14 @@ async fn content_bytes_of(
 }
 
 #[derive(Clone, Copy)]
-struct Header {
+struct ZstdHeader {
     flags: u8,
     window_bytes: usize,
     content_bytes: Option<usize>,
 }
 
-impl Header {
-    fn take(input: &mut &[u8]) -> Option<Header> {
+impl ZstdHeader {
+    fn take(input: &mut &[u8]) -> Option<ZstdHeader> {
         *input = input.strip_prefix(&MAGIC)?;
         let flags = take(input, 1)?[0];
         let window_code = if flags & IS_SINGLE_SEGMENT == 0 { Some(little(input, 1)?) } else { None };
@@ -182,14 +186,14 @@ impl Header {
             code => Some(little(input, 1 << code)?),
         };
         let window_bytes = window_code.map(|code| (8 + (code & 7)) << (7 + (code >> 3))).or(content_bytes)?;
-        (dictionary == 0).then_some(Header { flags, window_bytes, content_bytes })
+        (dictionary == 0).then_some(ZstdHeader { flags, window_bytes, content_bytes })
     }
 }
 
 /// What [`survey`] learns of a frame.
 #[derive(Clone, Copy)]
 struct Outline {
-    header: Header,
+    header: ZstdHeader,
     blocks: usize,
 }
 
@@ -208,12 +212,12 @@ impl Outline {
 async fn survey(
     mut input: &[u8],
     mut matches: Option<&mut Matches>,
-    out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+    out: &mut DecoderOutput<'_, impl AsyncFn(u64, usize)>,
 ) -> Option<Outline> {
     const RAW: usize = 0;
     const RUN: usize = 1;
     const COMPRESSED: usize = 2;
-    let header = Header::take(&mut input)?;
+    let header = ZstdHeader::take(&mut input)?;
     if header.flags & RESERVED != 0 || header.window_bytes > PORTABLE_WINDOW_BYTES {
         return None;
     }
@@ -230,7 +234,7 @@ async fn survey(
         let block = take(&mut input, if kind == RUN { 1 } else { size })?;
         if kind == COMPRESSED && !out.is_stored {
             out.unpaused_bytes += TABLE_BYTES + 2 * size;
-            let block = Block::split(block)?;
+            let block = ZstdBlock::split(block)?;
             match &mut matches {
                 Some(matches) => out.unpaused_bytes += SEQUENCE_BYTES * matches.check(block.sequences)?,
                 None => block.check(block_bytes_max, &mut code)?,
@@ -243,7 +247,7 @@ async fn survey(
 }
 
 /// The two sections of a compressed block.
-struct Block<'a> {
+struct ZstdBlock<'a> {
     literals_kind: u8,
     has_four_streams: bool,
     literal_count: usize,
@@ -251,32 +255,32 @@ struct Block<'a> {
     sequences: &'a [u8],
 }
 
-impl<'a> Block<'a> {
+impl<'a> ZstdBlock<'a> {
     const RUN: u8 = 1;
     const NEW_CODE: u8 = 2;
 
-    fn split(mut block: &'a [u8]) -> Option<Block<'a>> {
+    fn split(mut block: &'a [u8]) -> Option<ZstdBlock<'a>> {
         let first = *block.first()?;
         let (literals_kind, size_format) = (first & 3, usize::from(first >> 2 & 3));
-        let (literal_count, bytes) = if literals_kind < Block::NEW_CODE {
+        let (literal_count, bytes) = if literals_kind < ZstdBlock::NEW_CODE {
             let (header_bytes, shift) = [(1, 3), (2, 4), (1, 3), (3, 4)][size_format];
             let count = little(&mut block, header_bytes)? >> shift;
-            (count, if literals_kind == Block::RUN { 1 } else { count })
+            (count, if literals_kind == ZstdBlock::RUN { 1 } else { count })
         } else {
             let (header_bytes, size_bits) = [(3, 10), (3, 10), (4, 14), (5, 18)][size_format];
             let sizes = little(&mut block, header_bytes)? >> 4;
             (sizes & ((1 << size_bits) - 1), sizes >> size_bits)
         };
         let (literals, sequences) = block.split_at_checked(bytes)?;
-        Some(Block { literals_kind, has_four_streams: size_format > 0, literal_count, literals, sequences })
+        Some(ZstdBlock { literals_kind, has_four_streams: size_format > 0, literal_count, literals, sequences })
     }
 
     /// Checks the literals, and the header of the sequences. `code`: the last Huffman code.
     fn check(mut self, bytes_max: usize, code: &mut Option<CodeLengths>) -> Option<()> {
-        if self.literals_kind == Block::NEW_CODE {
+        if self.literals_kind == ZstdBlock::NEW_CODE {
             *code = Some(CodeLengths::take(&mut self.literals)?);
         }
-        if self.literals_kind >= Block::NEW_CODE {
+        if self.literals_kind >= ZstdBlock::NEW_CODE {
             match self.has_four_streams {
                 false => code.as_ref()?.check_one_stream(self.literals, self.literal_count)?,
                 true => code.as_ref()?.check_four_streams(self.literals, self.literal_count)?,

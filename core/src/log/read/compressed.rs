@@ -1,7 +1,7 @@
 //! How a reader takes a compressed batch: as it is stored, from the [cache](crate::log::unpacked), or by
 //! unpacking it. A plain batch goes through the cache too if it has gaps, or is large and taken bit by bit.
 
-use super::{Chunk, FrameSink, Hint, file_of};
+use super::{FrameSink, Hint, SegmentChunk, file_of};
 use crate::api::Isolation;
 use crate::budget::memory::MemoryCategory;
 use crate::budget::meter;
@@ -28,7 +28,7 @@ impl FrameSink<'_> {
     /// Takes the batch with the next offset as it is stored, or stops the walk so that it can go through the cache.
     /// Returns whether to continue.
     #[inline(never)]
-    pub(super) fn take_stored_or_stop(&mut self, chunk: &Chunk<'_>, position: u64, frame: &Frame<'_>) -> bool {
+    pub(super) fn take_stored_or_stop(&mut self, chunk: &SegmentChunk<'_>, position: u64, frame: &Frame<'_>) -> bool {
         let (end_position, end_offset) = (position + frame.size() as u64, frame.offset + frame.count);
         let is_plain = frame.kind == Kind::PlainBatch;
         let location =
@@ -135,7 +135,7 @@ impl FrameSink<'_> {
     }
 
     /// Continues a walk over `chunk` that has stopped at a batch to unpack.
-    pub(super) async fn unpack_and_continue(&mut self, io: &Io, chunk: &Chunk<'_>) -> WalkEnd {
+    pub(super) async fn unpack_and_continue(&mut self, io: &Io, chunk: &SegmentChunk<'_>) -> WalkEnd {
         let mut walked = WalkEnd::Stopped;
         while let Some(location) = self.to_unpack.take() {
             while self.wants_more_of(&location) && self.take_cached_from(io, location.file) {
@@ -232,7 +232,7 @@ impl FrameSink<'_> {
     }
 }
 
-impl Chunk<'_> {
+impl SegmentChunk<'_> {
     fn frame_at(&self, location: &BatchLocation) -> Bytes {
         self.bytes.slice((location.position - self.position) as usize..(location.end_position - self.position) as usize)
     }

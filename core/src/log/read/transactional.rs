@@ -1,6 +1,6 @@
 //! How a reader takes the frames of Kafka's transactions (P24).
 
-use super::{Chunk, FrameSink, Hint, file_of};
+use super::{FrameSink, Hint, SegmentChunk, file_of};
 use crate::api::Isolation;
 use crate::format::frame::Frame;
 use crate::format::record_batch::{RecordBatch, wire};
@@ -13,7 +13,7 @@ impl FrameSink<'_> {
     /// Takes or skips a frame of a transaction, and returns whether to continue. `None`: the reader gets its records.
     pub(super) fn filter(
         &mut self,
-        chunk: &Chunk<'_>,
+        chunk: &SegmentChunk<'_>,
         position: u64,
         frame: &Frame<'_>,
         batch: &RecordBatch<'_>,

@@ -9,7 +9,7 @@ mod disk;
 mod sharing;
 
 pub(crate) use disk::DiskState;
-pub(crate) use sharing::{Ack, Requester, Sharing};
+pub(crate) use sharing::{Ack, CommitRequester, Sharing};
 
 use super::history::HistoryRecorder;
 use super::index::Index;

@@ -54,12 +54,12 @@ pub(crate) struct Ack {
     pub(crate) group: String,
     pub(crate) offset: Offset,
     /// `None`: it is a part of a transaction.
-    pub(crate) requester: Option<Requester>,
+    pub(crate) requester: Option<CommitRequester>,
 }
 
 /// An operation that waits until a commit is on the disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Requester {
+pub(crate) struct CommitRequester {
     pub(crate) operation: OperationId,
     /// The level at which an ACK wants its reply, if it has named one.
     pub(crate) level: Option<Level>,

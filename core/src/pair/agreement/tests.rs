@@ -17,12 +17,12 @@ fn with_users(file: &str) -> Config {
 }
 
 fn first(config: &Config) -> Agreement {
-    Agreement::new(Rc::new(config.clone()), 1, SettingsFile::default(), SettingValues::new())
+    Agreement::new(Rc::new(config.clone()), 1, SettingsFile::default(), ComparedSettings::new())
 }
 
 fn start(before: &Agreement, writer: u64, config: &Config) -> Agreement {
     let file = SettingsFile::parse(&before.file().render()).expect("a whole file");
-    Agreement::new(Rc::new(config.clone()), writer, file, SettingValues::new())
+    Agreement::new(Rc::new(config.clone()), writer, file, ComparedSettings::new())
 }
 
 fn successor(before: &Agreement, config: &Config) -> Agreement {
@@ -81,7 +81,7 @@ fn a_value_is_held_through_restarts_reloads_and_takeovers_until_both_machines_ag
     held = start(&held, held.writer, &short);
     held.reconfigure(shorter.clone());
     held = successor(&held, &short);
-    for standby in [compared::values_of(&long), compared::values_of(&shorter), SettingValues::new()] {
+    for standby in [compared::values_of(&long), compared::values_of(&shorter), ComparedSettings::new()] {
         held.compare(standby);
         assert_eq!(held.config(), long);
     }
@@ -190,7 +190,7 @@ fn a_certificate_differs_once_it_has_expired() {
 fn nothing_is_removed_after_a_predecessor_that_is_not_known() {
     let own = with(&[("retain-age", 5), ("on-full", 1), ("compact", 2)]);
     let file = SettingsFile { values: protection::keeping_all(&own), ..SettingsFile::default() };
-    let defaults = Agreement::new(Rc::new(own), 1, file, SettingValues::new()).config().topic_defaults;
+    let defaults = Agreement::new(Rc::new(own), 1, file, ComparedSettings::new()).config().topic_defaults;
     assert_eq!([Setting::RetainMs, Setting::OnFull].map(|setting| defaults.get(setting)), [Some(0); 2]);
     assert!(defaults.get(Setting::CompactLagMs) > Some(0));
 }

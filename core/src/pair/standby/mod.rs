@@ -36,7 +36,7 @@ use crate::context::notice::Notice;
 use crate::context::tasks::Tasks;
 use crate::context::timers::Timer;
 use crate::copies::direct::RelayLog;
-use crate::copies::{ConfirmedState, Given, HOME, RelayChannel, ResyncError, Succession};
+use crate::copies::{ConfiguredPlaces, ConfirmedState, HOME, RelayChannel, ResyncError, Succession};
 use crate::effect::{Effect, FieldValue, IoErrorKind};
 use crate::event::{LinkEvent, RelayEvent};
 use crate::format::alive::{HeartbeatStage, PairHeartbeat};
@@ -45,7 +45,7 @@ use crate::format::stamp::UploadStamp;
 use crate::format::topic_file;
 use crate::io::{Io, IoResult, TaskId, TaskOwner};
 use crate::log::ballast;
-use crate::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Wait, WakeCondition};
 use crate::units::Instant;
 use alloc::boxed::Box;
 use alloc::format;
@@ -80,7 +80,7 @@ const CONFIRM_MS: u64 = 1_000;
 const FIND_PRIMARY_MS: u64 = 5_000;
 
 pub(crate) struct StandbySettings {
-    pub(crate) given: Given,
+    pub(crate) given: ConfiguredPlaces,
     pub(crate) takeover_after_ms: u64,
     /// Never begin without any data.
     pub(crate) requires_data: bool,
@@ -101,7 +101,7 @@ enum StandbyResult {
 
 /// The side of a pair that waits. After each tick, message and task, [`Standby::advance`] does what has become due.
 pub(crate) struct Standby {
-    given: Rc<Given>,
+    given: Rc<ConfiguredPlaces>,
     takeover_after_ms: u64,
     succession: Succession,
     tasks: Tasks<StandbyResult>,
@@ -705,7 +705,7 @@ impl Standby {
         let may_wait = self.ending.decision().is_none() && op.deadline.is_none_or(|deadline| now < deadline);
         let wait = |ms: u64| {
             let deadline = op.deadline.or(Some(now.after_ms(ms)));
-            Ok(Outcome::Wait(Wait { causes: Vec::from([WakeCondition::Topics]), deadline, request: None }))
+            Ok(HandlerOutcome::Wait(Wait { causes: Vec::from([WakeCondition::Topics]), deadline, request: None }))
         };
         if !self.topics.is_confirmed_for(op, names) && may_wait && !self.is_in_doubt(now) {
             if op.deadline.is_none() {
@@ -714,7 +714,7 @@ impl Standby {
             return wait(CONFIRM_MS);
         }
         match self.topics.describe(cx, op, &self.link, names) {
-            Some(cluster) => Ok(Outcome::Done(Reply::Cluster(Box::new(cluster)))),
+            Some(cluster) => Ok(HandlerOutcome::Done(Reply::Cluster(Box::new(cluster)))),
             None if may_wait => wait(FIND_PRIMARY_MS),
             None => Err(primary_unheard()),
         }

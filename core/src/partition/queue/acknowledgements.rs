@@ -13,7 +13,7 @@ use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
-use crate::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt};
+use crate::operation::{Consumer, HandlerOutcome, HandlerResult, Operation, Output, ReplyAt};
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
 use alloc::format;
@@ -34,7 +34,7 @@ impl Queue {
         topic: &PartitionState,
         op: &Operation,
         acknowledgements: &[Acknowledgement],
-    ) -> Result<Option<Outcome>, RequestError> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         let consumer = op.caller.consumer();
         for Acknowledgement { offsets, .. } in acknowledgements.iter().filter(|it| it.verdict != AcknowledgeType::Renew)
         {
@@ -83,7 +83,7 @@ impl Queue {
         }
         self.ledger.flush(cx);
         self.advance(cx, topic);
-        Ok((accepted.is_empty() && rejected.is_empty()).then(|| Outcome::Done(Reply::Done)))
+        Ok((accepted.is_empty() && rejected.is_empty()).then(|| HandlerOutcome::Done(Reply::Done)))
     }
 
     /// Other workers choose a delay if the queue has none. Kafka's clients can't, and would spin on a job that fails.
@@ -111,7 +111,7 @@ impl Queue {
         } else {
             cx.answer_at(cx.awaits_copies().then_some(Level::Replicated), ReplyAt::confirmed(op.id, 0));
         }
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// Answers when the journal is forced, and with copies replicated, up to and including the record `at`.

@@ -10,7 +10,7 @@
 use crate::api::WaitingState;
 use crate::budget::account::{Account, Reservation};
 use crate::budget::meter;
-use crate::format::backlog::{BacklogIndex, Entry};
+use crate::format::backlog::{BacklogEntry, BacklogIndex};
 use crate::io::Io;
 use crate::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -32,7 +32,7 @@ pub(super) struct Backlog {
     keys: BTreeMap<u64, KeyQueue>,
     taken: u64,
     /// Keys whose first message is confirmed as soon as the journal is forced up to and including this offset.
-    confirming: VecDeque<(Offset, Entry)>,
+    confirming: VecDeque<(Offset, BacklogEntry)>,
     memory: Reservation,
 }
 
@@ -52,14 +52,14 @@ struct KeyQueue {
 }
 
 /// Those that were scheduled come first, by their times: otherwise a long queue would make them late.
-fn rank(entry: &Entry) -> (i64, Offset) {
+fn rank(entry: &BacklogEntry) -> (i64, Offset) {
     (if entry.due_ms < 0 { entry.due_ms.saturating_neg() } else { i64::MAX }, Offset(entry.offset))
 }
 
 impl Backlog {
     pub(super) fn recovered(index: BacklogIndex) -> Backlog {
         let mut backlog = Backlog::default();
-        for entry in index.from(0).filter(Entry::is_taken) {
+        for entry in index.from(0).filter(BacklogEntry::is_taken) {
             backlog.keys.entry(entry.key).or_insert(KeyQueue { first: Offset(entry.offset), behind: VecDeque::new() });
             backlog.taken += 1;
         }
@@ -112,9 +112,9 @@ impl Backlog {
     }
 
     /// `None`: it is taken.
-    pub(super) fn state(&self, entry: &Entry, now_ms: i64) -> Option<WaitingState> {
+    pub(super) fn state(&self, entry: &BacklogEntry, now_ms: i64) -> Option<WaitingState> {
         match entry.due_ms {
-            Entry::TAKEN => None,
+            BacklogEntry::TAKEN => None,
             at_ms if entry.is_scheduled() && at_ms > now_ms => Some(WaitingState::Scheduled { at_ms }),
             _ if entry.is_scheduled() || self.ready.contains(&rank(entry)) => Some(WaitingState::Ready),
             _ => Some(WaitingState::Blocked),
@@ -127,7 +127,7 @@ impl Backlog {
     }
 
     /// Adds a message, or moves one that has become due.
-    pub(super) fn add(&mut self, entry: Entry) {
+    pub(super) fn add(&mut self, entry: BacklogEntry) {
         self.index.insert(entry);
         if !entry.is_scheduled() {
             self.line_up(entry);
@@ -138,7 +138,7 @@ impl Backlog {
     /// Moves the earliest scheduled message on, if it is due. Returns whether it was.
     pub(super) fn promote(&mut self, now_ms: i64) -> bool {
         let due = self.index.earliest().filter(|entry| entry.due_ms <= now_ms);
-        due.inspect(|entry| self.add(Entry { due_ms: -entry.due_ms, ..*entry })).is_some()
+        due.inspect(|entry| self.add(BacklogEntry { due_ms: -entry.due_ms, ..*entry })).is_some()
     }
 
     /// Takes the next message that is ready, and tells whether it was promoted.
@@ -149,7 +149,7 @@ impl Backlog {
         self.index.take(offset.0);
         self.taken += u64::from(self.index.len() == before);
         self.count_memory();
-        Some((offset, rank == Entry::PROMOTED_AT_MS))
+        Some((offset, rank == BacklogEntry::PROMOTED_AT_MS))
     }
 
     /// Forgets a message. `record`: its key goes on only when the journal is forced up to and including this offset.
@@ -183,7 +183,7 @@ impl Backlog {
         self.count_memory();
     }
 
-    fn line_up(&mut self, entry: Entry) {
+    fn line_up(&mut self, entry: BacklogEntry) {
         if let Some(line) = self.keys.get_mut(&entry.key) {
             return line.behind.push_back(Offset(entry.offset));
         }
@@ -193,11 +193,11 @@ impl Backlog {
         self.make_ready(&entry);
     }
 
-    fn make_ready(&mut self, entry: &Entry) {
+    fn make_ready(&mut self, entry: &BacklogEntry) {
         self.ready_by_time += u64::from(self.ready.insert(rank(entry)) && entry.due_ms < 0);
     }
 
-    fn pass_on(&mut self, done: &Entry) {
+    fn pass_on(&mut self, done: &BacklogEntry) {
         let Some(line) = self.keys.get_mut(&done.key).filter(|line| line.first.0 == done.offset) else { return };
         let Some(next) = core::iter::from_fn(|| line.behind.pop_front()).find_map(|next| self.index.get(next.0)) else {
             self.keys.remove(&done.key);

@@ -5,7 +5,7 @@ use super::settings::check_settings;
 use crate::api::Reply;
 use crate::context::Context;
 use crate::io::StorageError;
-use crate::operation::{Caller, HandlerResult, Operation, Outcome, WakeCondition};
+use crate::operation::{Caller, HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::partition::settings::{not_stored, refusal};
 use crate::partition::topic::PartitionState;
 use crate::queue_settings::{QueueChange, QueueSettings};
@@ -22,14 +22,14 @@ impl Queue {
         change: &QueueChange,
     ) -> HandlerResult {
         if self.settings.is_storing() {
-            return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Reads(self.key())]));
         }
         let Some(toml) = self.settings.changed_by(change) else {
-            return Ok(Outcome::Done(self.configured(cx, topic, &op.caller)));
+            return Ok(HandlerOutcome::Done(self.configured(cx, topic, &op.caller)));
         };
         check_settings(cx, topic, &change.apply(QueueSettings::default()))?;
         self.settings.store(cx, self.ledger.log(), toml, Some(op.clone()));
-        Ok(Outcome::BLOCKING)
+        Ok(HandlerOutcome::BLOCKING)
     }
 
     /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.

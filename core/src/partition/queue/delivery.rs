@@ -28,7 +28,7 @@ use crate::context::notice::Notice;
 use crate::error::{Code, RequestError};
 use crate::format::journal::{self, Reason};
 use crate::format::kept_lease::KeptLease;
-use crate::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, Output, Wait, WakeCondition};
+use crate::operation::{Caller, Consumer, HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition};
 use crate::partition::topic::{PartitionState, no_topic, report_damage};
 use crate::units::{Instant, Offset};
 use alloc::boxed::Box;
@@ -56,7 +56,7 @@ impl Queue {
             self.callers.add(&op.caller);
         }
         if self.is_paused(topic) || self.ledger.awaits_reset() {
-            return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
+            return Ok(HandlerOutcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
         }
         if let Some(wait) = self.ledger.flush_or_wait(cx) {
             return Ok(wait);
@@ -66,7 +66,7 @@ impl Queue {
         let max = request.max.min(self.reservations_left(cx, op, reserved)?);
         topic.visible(cx)?;
         if request.shares_reply && self.delivers_alone(cx, topic, None) {
-            return Ok(Outcome::Done(Reply::no_messages()));
+            return Ok(HandlerOutcome::Done(Reply::no_messages()));
         }
         let is_lone = self.is_lone_job_due(cx, topic, worker, request.share_bytes_max.is_some());
         if is_lone || self.has_lone_jobs() {
@@ -86,7 +86,7 @@ impl Queue {
         if max == 0 && self.leases().has_ready(limit, bounds, now) && self.limits.wait_if_limited(self.load(), now) {
             self.ledger.flush(cx);
             self.advance(cx, topic);
-            return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
+            return Ok(HandlerOutcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
         }
         let reader = Reader { consumer: &consumer, by: op.id };
         let mut taken = self.ledger.take(topic, max, limit, bounds, reader, now);
@@ -107,7 +107,7 @@ impl Queue {
             let deadline = now.after_ms(request.wait_ms.min(cx.config.fetch_wait_ms_max));
             Ok(self.begin_reading(cx, topic, op, taken, ReadPurpose::Reserve { request, deadline, gap }))
         } else if has_none && request.wait_ms == 0 && self.look_ahead.is_busy() {
-            Ok(Outcome::wait([WakeCondition::Reads(self.key())]))
+            Ok(HandlerOutcome::wait([WakeCondition::Reads(self.key())]))
         } else if let Err(damage) = self.look_ahead.check_no_damage_blocks(topic, self.leases(), &self.name) {
             Err(damage)
         } else if request.is_poll()
@@ -115,7 +115,7 @@ impl Queue {
         {
             result
         } else if (has_none && !self.leases().has_due(worker, now)) || self.leases().room_for_new(bounds) > 0 {
-            Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
+            Ok(HandlerOutcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
         } else {
             Err(self.at_limit(cx, bounds))
         };
@@ -153,7 +153,7 @@ impl Queue {
         reserved: u64,
     ) -> HandlerResult {
         if self.is_paused(topic) {
-            return Ok(Outcome::Done(Reply::no_messages()));
+            return Ok(HandlerOutcome::Done(Reply::no_messages()));
         }
         if let Some(wait) = self.ledger.flush_or_wait(cx) {
             return Ok(wait);
@@ -164,7 +164,7 @@ impl Queue {
         } else {
             claiming.claim.max = claiming.claim.max.min(self.reservations_left(cx, op, reserved)?);
         }
-        Ok(self.claim_next(cx, topic, op, claiming).unwrap_or_else(|| Outcome::Done(Reply::no_messages())))
+        Ok(self.claim_next(cx, topic, op, claiming).unwrap_or_else(|| HandlerOutcome::Done(Reply::no_messages())))
     }
 
     /// How many more messages a consumer may reserve (P13): a connection over all work queues, a name in each of them. For streams
@@ -191,7 +191,7 @@ impl Queue {
         topic: &PartitionState,
         op: &Operation,
         mut claiming: ClaimRequest,
-    ) -> Option<Outcome> {
+    ) -> Option<HandlerOutcome> {
         cx.io.spend(self.leases().pending() * meter::ENTRY);
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let (deliveries_max, lease) = (self.settings.deliveries_max(topic), cx.now()..claiming.until);
@@ -215,9 +215,9 @@ impl Queue {
         topic: &PartitionState,
         op: &Operation,
         (claim, lease_ms): (&Claim, u64),
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         if self.is_paused(topic) {
-            return Outcome::Done(Reply::Reassigned(Vec::new()));
+            return HandlerOutcome::Done(Reply::Reassigned(Vec::new()));
         }
         if let Some(wait) = self.ledger.flush_or_wait(cx) {
             return wait;
@@ -233,14 +233,14 @@ impl Queue {
         let reply = Reply::Reassigned(offsets.iter().map(|offset| offset.0).collect());
         let Some(kept) = kept.filter(|_| !offsets.is_empty()) else {
             self.advance(cx, topic);
-            return Outcome::Done(reply);
+            return HandlerOutcome::Done(reply);
         };
         self.list_member(cx, op);
         // The reply waits until these records are written. Before that a start finds the earlier holders, or none.
         cx.outbox.push(op.id, Output::Held(reply));
         self.ledger.record_leases(cx, &offsets, kept, op.id);
         self.advance(cx, topic);
-        Outcome::Pending
+        HandlerOutcome::Pending
     }
 
     fn begin_reading(
@@ -250,12 +250,12 @@ impl Queue {
         op: &Operation,
         taken: Vec<TakenMessage>,
         purpose: ReadPurpose,
-    ) -> Outcome {
+    ) -> HandlerOutcome {
         self.callers.add(&op.caller);
         if op.is_for_streams && taken.iter().any(|taken| taken.offset >= topic.log.start()) {
             self.list_member(cx, op);
         }
-        Outcome::Blocking { reply_bytes: self.reads.begin(cx, topic, op, taken, purpose) }
+        HandlerOutcome::Blocking { reply_bytes: self.reads.begin(cx, topic, op, taken, purpose) }
     }
 
     fn list_member(&mut self, cx: &Context, op: &Operation) {

@@ -17,7 +17,7 @@ use crate::io::LogKey;
 use crate::log::LogHandle;
 use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
-use crate::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, WakeCondition};
+use crate::operation::{Caller, Consumer, HandlerOutcome, HandlerResult, Operation, Output, ReplyAt, WakeCondition};
 use crate::ordered::OrderedSet;
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
@@ -57,10 +57,10 @@ impl Queue {
             // The earlier confirmation may not be replicated yet.
             if offsets.is_empty() && cx.awaits_replication(level) {
                 cx.answer_at(level, ReplyAt::confirmed(op.id, 0));
-                return Ok(Outcome::Pending);
+                return Ok(HandlerOutcome::Pending);
             }
             if offsets.is_empty() {
-                return Ok(Outcome::Done(confirmed(0)));
+                return Ok(HandlerOutcome::Done(confirmed(0)));
             }
         } else {
             self.check_reserved(op, &offsets, "nothing was confirmed")?;
@@ -80,7 +80,7 @@ impl Queue {
         self.log().gather(&mut op.caller.usage().batch);
         self.log().wait(Level::Durable, at, op.id, answer);
         self.finish(cx, topic, &offsets, at);
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// Finishes the messages that the journal confirms at the offset `at`, and lists them as done.
@@ -190,7 +190,7 @@ impl Queue {
         }
         self.ledger.give_back(cx, offset, delay_ms, self.settings.deliveries_max(topic));
         self.advance(cx, topic);
-        Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
+        Ok(HandlerOutcome::Done(Reply::Aborted { offset: offset.0 }))
     }
 
     /// Gives back a job that its worker could not begin, and takes back the count of that delivery.
@@ -209,7 +209,7 @@ impl Queue {
         cx.outbox.push(op.id, Output::Held(Reply::Aborted { offset: offset.0 }));
         self.ledger.release(cx, offset, delay_ms, op.id);
         self.advance(cx, topic);
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// Makes a job a dead letter at once. After a crash before the reply it may be delivered again.
@@ -242,7 +242,7 @@ impl Queue {
                 cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
                 self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
                 self.advance(cx, topic);
-                Ok(Outcome::Pending)
+                Ok(HandlerOutcome::Pending)
             }
             JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
             JournalAppend::Full => Err(self.no_room_for("the failure", "nothing was rejected")),
@@ -268,10 +268,10 @@ impl Queue {
         self.ledger.leases_mut().extend(offset, cx.now(), lease_ms);
         self.advance(cx, topic);
         let reply = Reply::Extended { offset: offset.0 };
-        let Some(kept) = kept else { return Ok(Outcome::Done(reply)) };
+        let Some(kept) = kept else { return Ok(HandlerOutcome::Done(reply)) };
         cx.outbox.push(op.id, Output::Held(reply));
         self.ledger.record_leases(cx, &[offset], kept, op.id);
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// Lets others reserve a message at once: ends its lease, or its delay.
@@ -296,7 +296,7 @@ impl Queue {
             return Err(RequestError::new(Code::NotReserved, message));
         }
         self.advance(cx, topic);
-        Ok(Outcome::Done(Reply::Stolen { offset: offset.0 }))
+        Ok(HandlerOutcome::Done(Reply::Stolen { offset: offset.0 }))
     }
 
     /// BUSY: the caller's worker runs this job without a lease, and must not get it for so long.
@@ -326,7 +326,7 @@ impl Queue {
             self.ledger.leases_mut().still_running_mut().set(worker, job, mark);
         }
         self.advance(cx, topic);
-        Ok(Outcome::Done(Reply::Done))
+        Ok(HandlerOutcome::Done(Reply::Done))
     }
 
     /// Workers with the same name can't be told apart. So after a lease has run out, its late worker could give back

@@ -17,7 +17,7 @@ use super::ledger::LeaseTable;
 use crate::api::Reply;
 use crate::budget::meter;
 use crate::context::Context;
-use crate::operation::{Caller, Operation, Outcome, WakeCondition};
+use crate::operation::{Caller, HandlerOutcome, Operation, WakeCondition};
 use crate::ordered::OrderedSet;
 use crate::units::{Instant, Offset};
 
@@ -37,16 +37,22 @@ pub(crate) enum WorkerLoad {
 
 impl WorkerLoad {
     /// The outcome of a request for more jobs, if the worker has to finish these first.
-    pub(crate) fn pause(self, cx: &Context, op: &Operation, is_lone_job_due: bool, wait_ms: u64) -> Option<Outcome> {
+    pub(crate) fn pause(
+        self,
+        cx: &Context,
+        op: &Operation,
+        is_lone_job_due: bool,
+        wait_ms: u64,
+    ) -> Option<HandlerOutcome> {
         if self == WorkerLoad::Nothing || (self == WorkerLoad::Jobs && !is_lone_job_due) {
             return None;
         }
         // A second wait would keep the deadline of the first.
         if op.deadline.is_some() {
-            return Some(Outcome::Done(Reply::no_messages()));
+            return Some(HandlerOutcome::Done(Reply::no_messages()));
         }
         let pause_ms = if op.caller.usage().worker.is_some() { WORKER_PAUSE_MS } else { PAUSE_MS };
-        Some(Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Pause], wait_ms.min(pause_ms)))
+        Some(HandlerOutcome::no_messages(&cx.config, cx.now(), [WakeCondition::Pause], wait_ms.min(pause_ms)))
     }
 }
 

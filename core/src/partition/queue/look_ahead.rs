@@ -19,7 +19,7 @@ use crate::context::Context;
 use crate::context::tasks::Tasks;
 use crate::effect::FieldValue;
 use crate::error::RequestError;
-use crate::format::backlog::Entry;
+use crate::format::backlog::BacklogEntry;
 use crate::io::{Io, LogKey, TaskId, TaskOwner};
 use crate::log::LogHandle;
 use crate::log::admit::JournalAppend;
@@ -73,7 +73,7 @@ struct UnreadableMessages {
 
 #[derive(Default)]
 struct LookAheadResult {
-    entries: Vec<Entry>,
+    entries: Vec<BacklogEntry>,
     /// Those of them that are hidden, or for another queue.
     foreign: Vec<Offset>,
     /// The messages after them, if they are damaged and their keys are needed.
@@ -258,7 +258,7 @@ impl LookAhead {
         }
         self.reported = start;
         let removed = leases.backlog().index().from(from.0).take_while(|entry| entry.offset < start.0);
-        let count = removed.filter(Entry::is_scheduled).count() as u64;
+        let count = removed.filter(BacklogEntry::is_scheduled).count() as u64;
         if count > 0 {
             let [topic, group] = [topic.full_name(), name.escaped()].map(|name| FieldValue::Text(name.into()));
             cx.report(
@@ -358,14 +358,15 @@ async fn look(io: Io, log: LogHandle, offsets: Range<Offset>, queue: String, is_
         None if delivered.is_undecided => delivered.next,
         None => delivered.next.clamp(start + 1, end),
     };
-    let mut entries: Vec<Entry> = (start..seen).map(|offset| Entry { offset, due_ms: 0, key: 0 }).collect();
+    let mut entries: Vec<BacklogEntry> =
+        (start..seen).map(|offset| BacklogEntry { offset, due_ms: 0, key: 0 }).collect();
     let mut foreign = Vec::new();
     delivered.messages.for_each(|item| match item {
         Item::Message { offset, message, .. } if message.only_queue().is_some_and(|only| only != queue.as_bytes()) => {
             foreign.push(Offset(offset));
         }
         Item::Message { offset, message, .. } => {
-            entries[(offset - start) as usize] = Entry::of(offset, &message, is_ordered)
+            entries[(offset - start) as usize] = BacklogEntry::of(offset, &message, is_ordered)
         }
         _ => {}
     });

@@ -10,7 +10,7 @@ use crate::error::{Code, RequestError};
 use crate::format::features::FrameFeatures;
 use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
-use crate::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Output, WakeCondition};
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
 use alloc::format;
@@ -35,7 +35,7 @@ impl Queue {
             return Err(RequestError::new(Code::GroupBusy, message));
         }
         if self.leases().is_reading_from(to) {
-            return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Reads(self.key())]));
         }
         let at = match self.ledger.move_to(cx, topic, to) {
             JournalAppend::At(at) => at,
@@ -46,7 +46,7 @@ impl Queue {
         cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
         self.advance(cx, topic);
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// The jobs before `to` are done, and all others are delivered anew, unless they were cancelled.
@@ -63,10 +63,10 @@ impl Queue {
         // An earlier release would deliver the cancelled jobs.
         if to.0 < self.leases().cancellations().end() && !cx.io.enabled_features().contains(FrameFeatures::QUEUE_RESETS)
         {
-            return Ok(Outcome::Done(Reply::NeedsFeatures(FrameFeatures::QUEUE_RESETS)));
+            return Ok(HandlerOutcome::Done(Reply::NeedsFeatures(FrameFeatures::QUEUE_RESETS)));
         }
         if validate_only {
-            return Ok(Outcome::Done(Reply::Done));
+            return Ok(HandlerOutcome::Done(Reply::Done));
         }
         let at = match self.ledger.reset(cx, topic, to, self.settings.is_ordered()) {
             JournalAppend::At(at) => at,
@@ -76,7 +76,7 @@ impl Queue {
         self.done.clear();
         self.answer_when_safe(cx, op, at);
         self.advance(cx, topic);
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     fn check_reset(&self, topic: &PartitionState, to: Offset) -> Result<(), RequestError> {

@@ -6,7 +6,7 @@ use super::name::QueueName;
 use super::settings::StoredSettings;
 use crate::api::{Item, Messages, OperationId};
 use crate::context::Context;
-use crate::format::backlog::Entry;
+use crate::format::backlog::BacklogEntry;
 use crate::log::admit::JournalAppend;
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
@@ -25,7 +25,7 @@ pub(super) struct Withheld {
     /// These are for another queue, or were cancelled.
     foreign: Vec<Offset>,
     /// These are scheduled for a later time.
-    early: Vec<Entry>,
+    early: Vec<BacklogEntry>,
     /// These are older than `expire-ms`.
     old: Vec<Offset>,
 }
@@ -55,7 +55,7 @@ impl Withheld {
                 && due_ms.is_some_and(|due_ms| due_ms > now_ms)
                 && !leases.is_promoted(offset)
             {
-                withheld.early.push(Entry::of(offset.0, &message, settings.is_ordered()));
+                withheld.early.push(BacklogEntry::of(offset.0, &message, settings.is_ordered()));
             } else if due_ms.unwrap_or(message.timestamp_ms) < oldest_ms {
                 withheld.old.push(offset);
             }

@@ -1,7 +1,7 @@
 //! Commands for jobs that no consumer has: CANCEL, PROMOTE, and the steps of a retry.
 //!
 //! One record says that a job is promoted, and the reply waits for its force. So after a crash the job has its old time
-//! or is due. The message keeps the header with its time, and [`Entry::PROMOTED`] tells the last check before a delivery
+//! or is due. The message keeps the header with its time, and [`BacklogEntry::PROMOTED`] tells the last check before a delivery
 //! to ignore it.
 
 use super::Queue;
@@ -9,11 +9,11 @@ use crate::api::{Level, Reply};
 use crate::budget::memory::MemoryCategory;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
-use crate::format::backlog::Entry;
+use crate::format::backlog::BacklogEntry;
 use crate::format::features::FrameFeatures;
 use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
-use crate::operation::{HandlerResult, Operation, Outcome, Output, Wait, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition};
 use crate::ordered::OrderedSet;
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
@@ -41,7 +41,7 @@ impl Queue {
         while let Some(damaged) =
             self.look_ahead.blocking_damage(topic, self.leases()).filter(|it| offsets.binary_search(&it.start).is_ok())
         {
-            match self.ledger.defer(cx, &[Entry { offset: damaged.start.0, due_ms: 0, key: 0 }]) {
+            match self.ledger.defer(cx, &[BacklogEntry { offset: damaged.start.0, due_ms: 0, key: 0 }]) {
                 JournalAppend::At(_) => {}
                 JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
                 JournalAppend::Full => return Err(self.no_room()),
@@ -53,7 +53,7 @@ impl Queue {
         offsets.retain(|offset| self.leases().can_cancel(*offset));
         offsets.retain(|offset| !self.holds.is_held_by_another(op.id.connection, *offset));
         if offsets.is_empty() {
-            return Ok(Outcome::Done(Reply::Cancelled { count: 0 }));
+            return Ok(HandlerOutcome::Done(Reply::Cancelled { count: 0 }));
         }
         let at = match self.ledger.cancel(cx, topic, &offsets) {
             JournalAppend::At(at) => at,
@@ -63,7 +63,7 @@ impl Queue {
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
         self.wake(cx, topic);
-        Ok(Outcome::Pending)
+        Ok(HandlerOutcome::Pending)
     }
 
     /// Lets a job that waits for a time be delivered now.
@@ -78,7 +78,7 @@ impl Queue {
         if let Some(wait) = self.await_visible(cx, topic, op, offset, CONSEQUENCE)? {
             return Ok(wait);
         }
-        let unchanged = Ok(Outcome::Done(Reply::Promoted { count: 0 }));
+        let unchanged = Ok(HandlerOutcome::Done(Reply::Promoted { count: 0 }));
         if offset < topic.log.start() || topic.log.skip_hidden(offset) != offset {
             return unchanged;
         }
@@ -94,9 +94,9 @@ impl Queue {
             if let Some(entry) = self.leases().backlog().index().get(offset.0).filter(|it| it.due_ms > now_ms) {
                 // An earlier release would wait for the time in the header.
                 if !cx.io.enabled_features().contains(FrameFeatures::PROMOTED_JOBS) {
-                    return Ok(Outcome::Done(Reply::NeedsFeatures(FrameFeatures::PROMOTED_JOBS)));
+                    return Ok(HandlerOutcome::Done(Reply::NeedsFeatures(FrameFeatures::PROMOTED_JOBS)));
                 }
-                self.ledger.defer(cx, &[Entry { due_ms: Entry::PROMOTED, ..entry }])
+                self.ledger.defer(cx, &[BacklogEntry { due_ms: BacklogEntry::PROMOTED, ..entry }])
             } else if self.leases().is_delayed(offset, cx.now()) {
                 self.ledger.append_end_of_delay(cx, offset)
             } else {
@@ -107,7 +107,7 @@ impl Queue {
                 cx.outbox.push(op.id, Output::Held(Reply::Promoted { count: 1 }));
                 self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
                 self.advance(cx, topic);
-                Ok(Outcome::Pending)
+                Ok(HandlerOutcome::Pending)
             }
             JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
             JournalAppend::Full => Err(self.no_room_for("the new time", CONSEQUENCE)),
@@ -133,13 +133,13 @@ impl Queue {
         let is_finished = |job: &Offset| *job < self.next() && self.leases().has_finished(*job..*job + 1);
         let offsets = Vec::from_iter(jobs.filter(is_finished).take(self.ledger.retries_left(cx)));
         if offsets.is_empty() {
-            return Ok(Outcome::Done(Reply::Done));
+            return Ok(HandlerOutcome::Done(Reply::Done));
         }
         match self.ledger.mark_retried(cx, topic, &offsets) {
             JournalAppend::At(at) => {
                 cx.outbox.push(op.id, Output::Held(Reply::Done));
                 self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
-                Ok(Outcome::Pending)
+                Ok(HandlerOutcome::Pending)
             }
             JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
             JournalAppend::Full => Err(self.no_room()),
@@ -154,7 +154,7 @@ impl Queue {
         op: &Operation,
         job: Offset,
         consequence: &str,
-    ) -> Result<Option<Outcome>, RequestError> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         if job >= topic.log.next() {
             let message = format!("topic {} has no message {job} yet; {consequence}", topic.name);
             return Err(RequestError::new(Code::OutOfRange, message));
@@ -173,7 +173,7 @@ impl Queue {
         topic.visible(cx)?;
         topic.log.want_durable(cx, job);
         if job >= topic.log.durable() {
-            return Ok(Some(Outcome::wait([WakeCondition::Durable(topic.id())])));
+            return Ok(Some(HandlerOutcome::wait([WakeCondition::Durable(topic.id())])));
         }
         wait_for_copies(cx, topic, op, job, consequence).map(Some)
     }
@@ -186,7 +186,7 @@ impl Queue {
         self.look_ahead.require(last);
         self.advance(cx, topic);
         if self.look_ahead.is_busy() {
-            return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::Reads(self.key())]));
         }
         self.look_ahead.drop_requirement();
         self.look_ahead.check_no_damage_blocks(topic, self.leases(), &self.name)?;
@@ -206,7 +206,7 @@ fn wait_for_copies(
     let deadline = op.received.after_ms(cx.config.replicated_wait_ms);
     if cx.now() < deadline {
         let causes = Vec::from([WakeCondition::Replicated(topic.id())]);
-        return Ok(Outcome::Wait(Wait { causes, deadline: Some(deadline), request: None }));
+        return Ok(HandlerOutcome::Wait(Wait { causes, deadline: Some(deadline), request: None }));
     }
     let message = format!(
         "too few copies have message {offset} of topic {} (visible=replicated); {consequence}; bring a copy back, \

@@ -22,12 +22,17 @@ pub(super) async fn for_cluster(exchange: &Exchange) -> i32 {
 }
 
 /// The name is not escaped.
-pub(super) async fn operations(exchange: &Exchange, resource: Resource, name: &str) -> Outcome<i32> {
+pub(super) async fn operations(exchange: &Exchange, resource: Resource, name: &str) -> KafkaResult<i32> {
     exchange.command(command::ListOperations { resource, name: name.into() }).await
 }
 
 /// Fails if the client is a provisioned user that lacks this operation. The users of the file need no right for it.
-pub(super) async fn check_acl(exchange: &Exchange, operation: AclOperation, resource: Resource, name: &str) -> Outcome {
+pub(super) async fn check_acl(
+    exchange: &Exchange,
+    operation: AclOperation,
+    resource: Resource,
+    name: &str,
+) -> KafkaResult {
     let code = match resource {
         Resource::Topic => TOPIC_AUTHORIZATION_FAILED,
         Resource::Group => GROUP_AUTHORIZATION_FAILED,
@@ -41,6 +46,6 @@ pub(super) async fn check_acl(exchange: &Exchange, operation: AclOperation, reso
     }
 }
 
-pub(super) async fn check_cluster(exchange: &Exchange, operation: AclOperation) -> Outcome {
+pub(super) async fn check_cluster(exchange: &Exchange, operation: AclOperation) -> KafkaResult {
     check_acl(exchange, operation, Resource::Cluster, CLUSTER).await
 }

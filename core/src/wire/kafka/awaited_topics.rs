@@ -20,7 +20,7 @@ pub(super) async fn update(
     group: &str,
     mut missing: OrderedSet<Arc<str>>,
     served: &SubscribedTopics,
-) -> Outcome {
+) -> KafkaResult {
     let awaited = record_of(exchange, group).await?.awaited;
     missing.retain(|name| !awaited.contains(name));
     let removed = served.values().map(|topic| topic.name.clone()).filter(|name| awaited.contains(name)).collect();
@@ -28,7 +28,7 @@ pub(super) async fn update(
 }
 
 /// A group without members keeps only the names of the topics that have come meanwhile, because those may have jobs.
-pub(super) async fn forget_if_unwanted(exchange: &Exchange, group: &str) -> Outcome {
+pub(super) async fn forget_if_unwanted(exchange: &Exchange, group: &str) -> KafkaResult {
     let awaited = record_of(exchange, group).await?.awaited;
     if awaited.is_empty()
         || !group_command(exchange, command::DescribeGroup { group: group.into() }).await?.members.is_empty()
@@ -49,7 +49,7 @@ async fn change(
     group: &str,
     added: OrderedSet<Arc<str>>,
     removed: OrderedSet<Arc<str>>,
-) -> Outcome {
+) -> KafkaResult {
     if added.is_empty() && removed.is_empty() {
         return Ok(());
     }

@@ -36,7 +36,7 @@ pub(super) fn cluster_id(cluster: &Cluster) -> String {
 }
 
 /// Fails unless the topic is there, and has this partition.
-pub(super) fn check_partition(topic: &Outcome<TopicView>, index: i32) -> Outcome {
+pub(super) fn check_partition(topic: &KafkaResult<TopicView>, index: i32) -> KafkaResult {
     let count = topic.as_ref().map_err(Failure::clone)?.partitions;
     match u32::try_from(index) {
         Ok(index) if index < count => Ok(()),

@@ -12,14 +12,17 @@ use alloc::sync::Arc;
 const METADATA_BYTES_MAX: usize = 4096;
 
 /// The escaped name and the state of a topic that exists, and that the client may consume.
-pub(super) async fn consumable_topic(exchange: &Exchange, name: &str) -> Outcome<(Arc<str>, TopicView)> {
+pub(super) async fn consumable_topic(exchange: &Exchange, name: &str) -> KafkaResult<(Arc<str>, TopicView)> {
     check_acl(exchange, AclOperation::Read, Resource::Topic, name).await?;
     let (escaped, view) = exchange.topic(name).await.map_err(Failure::at_coordinator)?;
     if view.may_consume { Ok((escaped, view)) } else { Err(Failure::new(TOPIC_AUTHORIZATION_FAILED, "")) }
 }
 
 /// A partition of a topic that was looked up.
-pub(super) fn existing_partition(topic: &Outcome<(Arc<str>, TopicView)>, index: i32) -> Outcome<TopicPartition> {
+pub(super) fn existing_partition(
+    topic: &KafkaResult<(Arc<str>, TopicView)>,
+    index: i32,
+) -> KafkaResult<TopicPartition> {
     match topic.clone()? {
         (topic, view) if (index as u32) < view.partitions => Ok(TopicPartition { topic, index: index as u32 }),
         _ => Err(Failure::new(UNKNOWN_TOPIC_OR_PARTITION, "")),
@@ -30,8 +33,8 @@ pub(super) fn existing_partition(topic: &Outcome<(Arc<str>, TopicView)>, index: 
 /// the outcome of all other partitions.
 pub(super) async fn store_commits(
     topics: usize,
-    store: impl AsyncFn(&mut Vec<Option<i16>>) -> Outcome,
-) -> (Vec<Option<i16>>, Outcome) {
+    store: impl AsyncFn(&mut Vec<Option<i16>>) -> KafkaResult,
+) -> (Vec<Option<i16>>, KafkaResult) {
     let mut refusals = Vec::new();
     let mut stored = store(&mut refusals).await;
     // A topic that is deleted after its lookup fails the commits of all topics. A second attempt leaves it out.
@@ -43,7 +46,7 @@ pub(super) async fn store_commits(
 }
 
 /// `leader_epoch`: negative if the client knows none.
-pub(super) fn new_commit(place: TopicPartition, offset: i64, leader_epoch: i32, metadata: &str) -> Outcome<Commit> {
+pub(super) fn new_commit(place: TopicPartition, offset: i64, leader_epoch: i32, metadata: &str) -> KafkaResult<Commit> {
     if metadata.len() > METADATA_BYTES_MAX {
         return Err(Failure::new(OFFSET_METADATA_TOO_LARGE, ""));
     }
@@ -68,7 +71,7 @@ impl CommittedOffsets {
     ///
     /// With `require_stable` it also fails while a transaction may still replace the commit. A consumer that began at
     /// the old one would process that transaction's input again (KIP-447).
-    pub(super) fn get(&self, topic: &str, index: i32, require_stable: bool) -> Outcome<Option<&Commit>> {
+    pub(super) fn get(&self, topic: &str, index: i32, require_stable: bool) -> KafkaResult<Option<&Commit>> {
         let is_set_aside = |name: &str| self.set_aside.contains(&*names::folder(name));
         let escaped = names::escape(topic);
         let is_unstable = self.unstable.get(&*escaped).is_some_and(|indexes| indexes.contains(&(index as u32)));
@@ -89,7 +92,7 @@ impl CommittedOffsets {
     }
 }
 
-pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<CommittedOffsets> {
+pub(super) async fn committed(exchange: &Exchange, group: &str) -> KafkaResult<CommittedOffsets> {
     group_command(exchange, command::Settle { group: group.into() }).await?;
     let GroupCommits { commits, unreadable, set_aside, unstable: pending, may_be_outdated } =
         group_command(exchange, command::ListCommits { group: group.into() }).await?;
@@ -110,7 +113,7 @@ pub(super) async fn forget(
     exchange: &Exchange,
     group: &str,
     mut places: Option<Vec<TopicPartition>>,
-) -> Outcome<OrderedSet<Arc<str>>> {
+) -> KafkaResult<OrderedSet<Arc<str>>> {
     group_command(exchange, command::Settle { group: group.into() }).await?;
     let mut subscribed = OrderedSet::new();
     while let Some(topics) =

@@ -7,7 +7,7 @@ use super::prelude::*;
 use crate::access::Right;
 use crate::acl::{AclOperation, Resource};
 use crate::api::command;
-use crate::kafka_configs::{ConfigChange, DescribedConfig, Edit};
+use crate::kafka_configs::{ConfigChange, ConfigEdit, DescribedConfig};
 use crate::settings::{Origin, SETTINGS, Setting};
 use alloc::format;
 
@@ -16,7 +16,7 @@ pub(super) const TOPIC: i8 = 2;
 pub(super) const BROKER: i8 = 4;
 pub(super) const GROUP: i8 = 32;
 
-/// The operations of an [`Alteration`].
+/// The operations of an [`ConfigAlteration`].
 pub(super) const SET: i8 = 0;
 const DELETE: i8 = 1;
 const APPEND: i8 = 2;
@@ -31,7 +31,7 @@ pub(super) fn source(origin: Origin) -> i8 {
     }
 }
 
-pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> Outcome<Vec<DescribedConfig>> {
+pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> KafkaResult<Vec<DescribedConfig>> {
     check_acl(exchange, AclOperation::DescribeConfigs, Resource::Topic, name).await?;
     let (escaped, _) = exchange.topic(name).await?;
     Ok(exchange.command(command::DescribeConfigs { topic: escaped }).await?.configs)
@@ -44,7 +44,7 @@ pub(super) fn unknown_resource() -> Failure {
     )
 }
 
-pub(super) fn partition_count(count: i32) -> Outcome<u32> {
+pub(super) fn partition_count(count: i32) -> KafkaResult<u32> {
     let max = SETTINGS[Setting::Partitions as usize].max as u32;
     let count = u32::try_from(count).ok().filter(|count| (1..=max).contains(count));
     count.ok_or_else(|| Failure::new(INVALID_PARTITIONS, format!("the number of partitions must be 1 to {max}")))
@@ -55,19 +55,19 @@ pub(super) struct ResourceChange<'a> {
     pub(super) resource_type: i8,
     pub(super) name: &'a str,
     pub(super) occurrence: Occurrence,
-    pub(super) alterations: Vec<Alteration>,
+    pub(super) alterations: Vec<ConfigAlteration>,
     /// The configs that are not named get their defaults.
     pub(super) replaces_all: bool,
 }
 
 /// A change of one config.
-pub(super) struct Alteration {
+pub(super) struct ConfigAlteration {
     pub(super) name: String,
     pub(super) operation: i8,
     pub(super) value: Option<String>,
 }
 
-pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, validate_only: bool) -> Outcome {
+pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, validate_only: bool) -> KafkaResult {
     resource.occurrence.check("resource")?;
     if resource.resource_type == GROUP {
         let edits = edits_of(exchange, resource.alterations).await?;
@@ -94,18 +94,18 @@ pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, val
     exchange.command(command::AlterConfigs { topic: escaped, change, validate_only }).await
 }
 
-async fn edits_of(exchange: &Exchange, alterations: Vec<Alteration>) -> Outcome<Vec<(String, Edit)>> {
+async fn edits_of(exchange: &Exchange, alterations: Vec<ConfigAlteration>) -> KafkaResult<Vec<(String, ConfigEdit)>> {
     for occurrence in duplicates::find(&alterations, |alteration| &alteration.name) {
         occurrence.check("config")?;
     }
     let mut edits = Vec::with_capacity(alterations.len());
-    for Alteration { name, operation, value } in alterations {
+    for ConfigAlteration { name, operation, value } in alterations {
         exchange.next_entry().await;
         let edit = match (operation, value) {
-            (DELETE, _) => Edit::Delete,
-            (SET, Some(value)) => Edit::Set(value),
-            (APPEND, Some(items)) => Edit::Append(items),
-            (SUBTRACT, Some(items)) => Edit::Subtract(items),
+            (DELETE, _) => ConfigEdit::Delete,
+            (SET, Some(value)) => ConfigEdit::Set(value),
+            (APPEND, Some(items)) => ConfigEdit::Append(items),
+            (SUBTRACT, Some(items)) => ConfigEdit::Subtract(items),
             (_, None) => return Err(Failure::new(INVALID_REQUEST, needs_value(&name))),
             _ => return Err(Failure::new(INVALID_REQUEST, "the operation must be SET, DELETE, APPEND or SUBTRACT")),
         };

@@ -36,7 +36,7 @@ struct StoredCommit {
 
 /// Replaces the messages of a slice of the log of commits, which was read `from` this offset. The client gets only the
 /// commits whose group and topic it may see.
-pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64) -> Outcome {
+pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64) -> KafkaResult {
     let (mut visible, read_bytes) = (OrderedMap::new(), slice.messages.stored_bytes());
     slice.messages.clone().for_each(|item| {
         if let Some(stored) = StoredCommit::of(&item) {

@@ -18,7 +18,7 @@ pub(super) async fn complete(exchange: &Exchange, name: &str) {
 }
 
 /// All topics, with each log only once. Otherwise a pattern would get each dead letter twice.
-pub(super) async fn list_topics(exchange: &Exchange) -> Outcome<Cluster> {
+pub(super) async fn list_topics(exchange: &Exchange) -> KafkaResult<Cluster> {
     let _ = exchange.command(command::CompleteDeadLetters { topic: None }).await;
     let mut cluster = exchange.cluster(None).await?;
     let mut sources = OrderedMap::new();

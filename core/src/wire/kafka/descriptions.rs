@@ -43,7 +43,7 @@ pub(super) async fn describe(
     group: &str,
     group_type: GroupType,
     with_operations: bool,
-) -> (Outcome, GroupDescription) {
+) -> (KafkaResult, GroupDescription) {
     let mut described = GroupDescription { authorized_operations: authorized::OMITTED, ..GroupDescription::default() };
     described.view = match view_of(exchange, group, group_type).await {
         Ok(view) => view,
@@ -56,7 +56,7 @@ pub(super) async fn describe(
     (Ok(()), described)
 }
 
-async fn view_of(exchange: &Exchange, group: &str, group_type: GroupType) -> Outcome<GroupView> {
+async fn view_of(exchange: &Exchange, group: &str, group_type: GroupType) -> KafkaResult<GroupView> {
     let view = group_command(exchange, command::DescribeGroup { group: group.into() }).await?;
     if view.state == GroupState::Dead {
         return Err(Failure::of(KafkaError::NoGroup));

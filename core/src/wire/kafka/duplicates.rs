@@ -1,6 +1,6 @@
 //! Finds what a request names more than once. Such entries can contradict each other, so none of them is carried out.
 
-use super::failure::{Failure, INVALID_REQUEST, Outcome};
+use super::failure::{Failure, INVALID_REQUEST, KafkaResult};
 use crate::ordered::sort_by_key;
 use alloc::vec::Vec;
 use alloc::{format, vec};
@@ -15,7 +15,7 @@ pub(super) enum Occurrence {
 
 impl Occurrence {
     /// `what`: the kind of the entry, such as `topic`.
-    pub(super) fn check(self, what: &str) -> Outcome {
+    pub(super) fn check(self, what: &str) -> KafkaResult {
         if self == Occurrence::Only {
             return Ok(());
         }

@@ -62,11 +62,11 @@ pub(super) struct Writer {
     /// Gets all that this one gets, and writes a second response.
     twin: Option<Box<Writer>>,
     /// Only a twin has it.
-    replacement: Option<Replacement>,
+    replacement: Option<ErrorReplacement>,
 }
 
 /// How a second response differs from the first: it has another error in place of some outcomes.
-pub(super) struct Replacement {
+pub(super) struct ErrorReplacement {
     outcomes: &'static [i16],
     code: i16,
     message: &'static str,
@@ -75,9 +75,9 @@ pub(super) struct Replacement {
     was_used: bool,
 }
 
-impl Replacement {
-    pub(super) fn new(outcomes: &'static [i16], code: i16, message: &'static str) -> Replacement {
-        Replacement { outcomes, code, message, is_at_message: false, was_used: false }
+impl ErrorReplacement {
+    pub(super) fn new(outcomes: &'static [i16], code: i16, message: &'static str) -> ErrorReplacement {
+        ErrorReplacement { outcomes, code, message, is_at_message: false, was_used: false }
     }
 }
 
@@ -109,7 +109,7 @@ impl Writer {
     }
 
     /// From now on it writes a second response too. Call this after the header.
-    pub(super) fn begin_twin(&mut self, replacement: Replacement) {
+    pub(super) fn begin_twin(&mut self, replacement: ErrorReplacement) {
         self.twin = Some(Box::new(Writer { out: self.out.clone(), replacement: Some(replacement), ..self.scratch() }));
     }
 
@@ -137,7 +137,7 @@ impl Writer {
 
     pub(super) fn error_message(&mut self, message: &dyn Encode) {
         match self.replacement {
-            Some(Replacement { message, is_at_message: true, .. }) => message.encode(self),
+            Some(ErrorReplacement { message, is_at_message: true, .. }) => message.encode(self),
             _ => message.encode(self),
         }
     }

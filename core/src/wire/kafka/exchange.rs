@@ -1,7 +1,7 @@
 //! One request of a Kafka client while it runs, and what its connection remembers between requests.
 
 use super::encode::Writer;
-use super::failure::{Failure, INVALID_TOPIC, Outcome, UNKNOWN_TOPIC_OR_PARTITION, checked};
+use super::failure::{Failure, INVALID_TOPIC, KafkaResult, UNKNOWN_TOPIC_OR_PARTITION, checked};
 use super::fetch_session::FetchSessions;
 use super::scram::Conversation;
 use crate::access::Right;
@@ -189,7 +189,7 @@ impl Exchange {
         }
     }
 
-    pub(super) async fn run(&self, request: Request, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
+    pub(super) async fn run(&self, request: Request, of_error: fn(RequestError) -> Failure) -> KafkaResult<Reply> {
         self.next_entry().await;
         let result = self.client.run(request).await;
         if let Some(redirection) = self.redirection
@@ -208,36 +208,36 @@ impl Exchange {
         &self,
         command: C,
         of_error: fn(RequestError) -> Failure,
-    ) -> Outcome<C::Output> {
+    ) -> KafkaResult<C::Output> {
         self.run(command.into(), of_error).await.map(C::output)
     }
 
     /// Runs a command about a topic.
-    pub(super) async fn command<C: Command>(&self, command: C) -> Outcome<C::Output> {
+    pub(super) async fn command<C: Command>(&self, command: C) -> KafkaResult<C::Output> {
         self.run(command.into(), Failure::of_topic).await.map(C::output)
     }
 
     /// The escaped name of a topic for which the client has this right. It need not exist.
-    pub(super) async fn authorize(&self, right: Right, name: &str) -> Outcome<Arc<str>> {
+    pub(super) async fn authorize(&self, right: Right, name: &str) -> KafkaResult<Arc<str>> {
         self.next_entry().await;
         let topic = topic(name)?;
         self.command(command::Authorize { right, topic: topic.clone() }).await.map(|_| topic)
     }
 
     /// The topics with these escaped names, or all.
-    pub(super) async fn cluster(&self, topics: Option<Vec<Arc<str>>>) -> Outcome<Cluster> {
+    pub(super) async fn cluster(&self, topics: Option<Vec<Arc<str>>>) -> KafkaResult<Cluster> {
         self.command(command::DescribeCluster { topics }).await
     }
 
     /// The escaped name of a topic that exists, and its state.
-    pub(super) async fn topic(&self, name: &str) -> Outcome<(Arc<str>, TopicView)> {
+    pub(super) async fn topic(&self, name: &str) -> KafkaResult<(Arc<str>, TopicView)> {
         self.next_entry().await;
         let (name, view) = self.cluster(Some(Vec::from([topic(name)?]))).await?.topics.remove(0);
         Ok((name, view.map_err(Failure::of_topic)?))
     }
 
     /// The escaped names of all topics, by their ids.
-    pub(super) async fn topics_by_id(&self) -> Outcome<OrderedMap<u128, Arc<str>>> {
+    pub(super) async fn topics_by_id(&self) -> KafkaResult<OrderedMap<u128, Arc<str>>> {
         Ok(self
             .cluster(None)
             .await?
@@ -249,13 +249,13 @@ impl Exchange {
 }
 
 /// The escaped form of a name.
-pub(super) fn topic(name: &str) -> Outcome<Arc<str>> {
+pub(super) fn topic(name: &str) -> KafkaResult<Arc<str>> {
     let name = names::check(name.as_bytes()).map_err(|why| Failure::new(INVALID_TOPIC, why))?;
     Ok(names::escape(name).into())
 }
 
 /// The same for a topic that is to be created. Other protocols allow more names, and Kafka's clients can use those topics too.
-pub(super) fn new_topic(name: &str) -> Outcome<Arc<str>> {
+pub(super) fn new_topic(name: &str) -> KafkaResult<Arc<str>> {
     let is_legal = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
     if !is_legal || [".", ".."].contains(&name) || name.len() > names::BYTES_MAX {
         return Err(Failure::new(INVALID_TOPIC, "Kafka's names have up to 249 of the characters A-Z a-z 0-9 . _ -"));
@@ -263,7 +263,7 @@ pub(super) fn new_topic(name: &str) -> Outcome<Arc<str>> {
     topic(name)
 }
 
-pub(super) fn place(topic: &Outcome<Arc<str>>, index: i32) -> Outcome<TopicPartition> {
+pub(super) fn place(topic: &KafkaResult<Arc<str>>, index: i32) -> KafkaResult<TopicPartition> {
     let index = index
         .try_into()
         .map_err(|_| Failure::new(UNKNOWN_TOPIC_OR_PARTITION, format!("there is no partition {index}")));

@@ -99,7 +99,7 @@ pub(super) struct Failure {
     pub(super) message: Rc<str>,
 }
 
-pub(super) type Outcome<T = ()> = Result<T, Failure>;
+pub(super) type KafkaResult<T = ()> = Result<T, Failure>;
 
 impl Failure {
     pub(super) fn new(code: i16, message: impl Into<Rc<str>>) -> Failure {
@@ -242,7 +242,10 @@ impl Failure {
 }
 
 /// Gives an error its code. `of_error` chooses that for those that all protocols have.
-pub(super) fn checked(result: Result<Reply, RequestError>, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
+pub(super) fn checked(
+    result: Result<Reply, RequestError>,
+    of_error: fn(RequestError) -> Failure,
+) -> KafkaResult<Reply> {
     result.map_err(|error| match error.for_kafka() {
         None => of_error(error),
         Some(kind) if error.sentence.is_empty() => Failure::of(kind),
@@ -256,7 +259,7 @@ pub(super) trait ErrorFields {
     fn error_message(&self) -> Option<&str>;
 }
 
-impl<T> ErrorFields for Outcome<T> {
+impl<T> ErrorFields for KafkaResult<T> {
     fn error_code(&self) -> i16 {
         self.as_ref().map_or_else(|failure| failure.code, |_| 0)
     }

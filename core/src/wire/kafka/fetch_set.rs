@@ -16,7 +16,7 @@ const PARTITION_BYTES: usize = 320;
 const TOPIC_BYTES: usize = 320;
 
 /// Where a partition is in its set. It is also the key of its watch.
-pub(super) type Slot = u32;
+pub(super) type FetchSlot = u32;
 
 /// A topic as a request names it. Depending on the version, the id is 0 or the name is empty.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -27,7 +27,7 @@ pub(super) struct TopicKey {
 
 /// What a consumer asks of a partition.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Position {
+pub(super) struct FetchPosition {
     pub(super) offset: u64,
     pub(super) bytes_max: usize,
     pub(super) leader_epoch: Option<u32>,
@@ -36,7 +36,7 @@ pub(super) struct Position {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Marks {
+pub(super) struct FetchMarks {
     pub(super) log_start: u64,
     pub(super) last_stable: u64,
     pub(super) high_watermark: u64,
@@ -47,22 +47,22 @@ pub(super) struct FetchEntry {
     /// All entries of a topic share one allocation.
     pub(super) topic: Rc<TopicKey>,
     pub(super) index: i32,
-    pub(super) position: Position,
+    pub(super) position: FetchPosition,
     pub(super) watch: Watch,
     /// `None`: the partition may have changed since it was read, or it has an error.
-    pub(super) marks: Option<Marks>,
+    pub(super) marks: Option<FetchMarks>,
     /// What the consumer was told last. `None`: nothing, or an error.
-    pub(super) reported: Option<Marks>,
+    pub(super) reported: Option<FetchMarks>,
     /// A response has its partitions in this order.
     rank: u64,
     /// The partition that a request has named after this one. Clients keep their order, so this saves the search.
-    successor: Slot,
+    successor: FetchSlot,
 }
 
 impl FetchEntry {
     pub(super) fn is_quiet(&self) -> bool {
-        let Position { offset, isolation, .. } = self.position;
-        let is_at_end = |marks: Marks| {
+        let FetchPosition { offset, isolation, .. } = self.position;
+        let is_at_end = |marks: FetchMarks| {
             offset == marks.high_watermark
                 || (isolation == Isolation::Committed && (marks.last_stable..marks.high_watermark).contains(&offset))
         };
@@ -74,27 +74,27 @@ impl FetchEntry {
 #[derive(Default)]
 pub(super) struct FetchSet {
     entries: Vec<Option<FetchEntry>>,
-    free: Vec<Slot>,
+    free: Vec<FetchSlot>,
     /// By topic and index. No topic is without partitions.
-    slots: OrderedMap<Rc<TopicKey>, OrderedMap<i32, Slot>>,
-    active: OrderedSet<Slot>,
+    slots: OrderedMap<Rc<TopicKey>, OrderedMap<i32, FetchSlot>>,
+    active: OrderedSet<FetchSlot>,
     watcher: Watcher,
     isolation: Isolation,
-    last_named: Slot,
+    last_named: FetchSlot,
     next_rank: u64,
     topic_bytes: usize,
 }
 
 /// The partitions that a full fetch has named so far, each once.
 pub(super) struct NamedPartitions {
-    slots: Vec<Slot>,
+    slots: Vec<FetchSlot>,
     first_rank: u64,
 }
 
-impl Index<Slot> for FetchSet {
+impl Index<FetchSlot> for FetchSet {
     type Output = FetchEntry;
 
-    fn index(&self, slot: Slot) -> &FetchEntry {
+    fn index(&self, slot: FetchSlot) -> &FetchEntry {
         self.get(slot).expect("the slot is in use")
     }
 }
@@ -106,7 +106,7 @@ impl FetchSet {
 
     /// What it counts as the memory of its connection (P13).
     pub(super) fn memory(&self) -> usize {
-        let slot_bytes = size_of::<Option<FetchEntry>>() + size_of::<Slot>();
+        let slot_bytes = size_of::<Option<FetchEntry>>() + size_of::<FetchSlot>();
         self.entries.capacity() * slot_bytes + self.len() * PARTITION_BYTES + self.topic_bytes
     }
 
@@ -118,11 +118,11 @@ impl FetchSet {
         self.isolation
     }
 
-    pub(super) fn active(&self) -> &OrderedSet<Slot> {
+    pub(super) fn active(&self) -> &OrderedSet<FetchSlot> {
         &self.active
     }
 
-    pub(super) fn active_in_order(&self) -> Vec<Slot> {
+    pub(super) fn active_in_order(&self) -> Vec<FetchSlot> {
         let mut slots = Vec::from_iter(self.active.iter().copied());
         slots.sort_by_key(|slot| self[*slot].rank);
         slots
@@ -135,7 +135,7 @@ impl FetchSet {
         if core::mem::replace(&mut self.isolation, isolation) == isolation {
             return;
         }
-        for slot in 0..self.entries.len() as Slot {
+        for slot in 0..self.entries.len() as FetchSlot {
             if self.get(slot).is_some() {
                 self.change(slot, |entry| entry.position.isolation = isolation);
             }
@@ -150,7 +150,7 @@ impl FetchSet {
     }
 
     /// Adds a partition, or changes its position.
-    pub(super) fn update(&mut self, topic: &Rc<TopicKey>, index: i32, position: Position) -> Slot {
+    pub(super) fn update(&mut self, topic: &Rc<TopicKey>, index: i32, position: FetchPosition) -> FetchSlot {
         let slot = match self.predicted() {
             Some((slot, entry)) if entry.index == index && Rc::ptr_eq(&entry.topic, topic) => slot,
             _ => {
@@ -174,11 +174,11 @@ impl FetchSet {
         slot
     }
 
-    pub(super) fn find(&self, topic: &TopicKey, index: i32) -> Option<Slot> {
+    pub(super) fn find(&self, topic: &TopicKey, index: i32) -> Option<FetchSlot> {
         self.slots.get(topic)?.get(&index).copied()
     }
 
-    pub(super) fn remove(&mut self, slot: Slot) {
+    pub(super) fn remove(&mut self, slot: FetchSlot) {
         let entry = self.entries[slot as usize].take().expect("the slot is in use");
         self.free.push(slot);
         self.active.remove(&slot);
@@ -201,7 +201,7 @@ impl FetchSet {
         NamedPartitions { slots: Vec::with_capacity(count), first_rank: self.next_rank + count as u64 }
     }
 
-    pub(super) fn name(&mut self, named: &mut NamedPartitions, slot: Slot) {
+    pub(super) fn name(&mut self, named: &mut NamedPartitions, slot: FetchSlot) {
         let entry = self.entry_mut(slot);
         if entry.rank < named.first_rank {
             entry.rank = named.first_rank + named.slots.len() as u64;
@@ -210,10 +210,10 @@ impl FetchSet {
     }
 
     /// Removes the partitions that were not named, and returns the others in order.
-    pub(super) fn end_full(&mut self, named: NamedPartitions) -> Vec<Slot> {
+    pub(super) fn end_full(&mut self, named: NamedPartitions) -> Vec<FetchSlot> {
         self.next_rank = named.first_rank + named.slots.len() as u64;
         if named.slots.len() < self.len() {
-            for slot in 0..self.entries.len() as Slot {
+            for slot in 0..self.entries.len() as FetchSlot {
                 if self.get(slot).is_some_and(|entry| entry.rank < named.first_rank) {
                     self.remove(slot);
                 }
@@ -225,7 +225,7 @@ impl FetchSet {
     // ---- what the broker says, and what responses have said ----
 
     /// Forgets the marks of the partitions whose watches have fired, and returns those.
-    pub(super) fn take_changes(&mut self) -> Vec<Slot> {
+    pub(super) fn take_changes(&mut self) -> Vec<FetchSlot> {
         let mut changed = self.watcher.take_fired();
         changed.retain(|slot| self.get(*slot).is_some());
         for slot in &changed {
@@ -235,44 +235,44 @@ impl FetchSet {
     }
 
     pub(super) fn forget_all_marks(&mut self) {
-        for slot in 0..self.entries.len() as Slot {
+        for slot in 0..self.entries.len() as FetchSlot {
             if self.get(slot).is_some() {
                 self.set_marks(slot, None);
             }
         }
     }
 
-    pub(super) fn set_marks(&mut self, slot: Slot, marks: Option<Marks>) {
+    pub(super) fn set_marks(&mut self, slot: FetchSlot, marks: Option<FetchMarks>) {
         self.change(slot, |entry| entry.marks = marks);
     }
 
-    pub(super) fn mark_reported(&mut self, slot: Slot) {
+    pub(super) fn mark_reported(&mut self, slot: FetchSlot) {
         self.change(slot, |entry| entry.reported = entry.marks);
     }
 
-    pub(super) fn move_to_end(&mut self, slot: Slot) {
+    pub(super) fn move_to_end(&mut self, slot: FetchSlot) {
         self.entry_mut(slot).rank = self.next_rank;
         self.next_rank += 1;
     }
 
-    fn get(&self, slot: Slot) -> Option<&FetchEntry> {
+    fn get(&self, slot: FetchSlot) -> Option<&FetchEntry> {
         self.entries.get(slot as usize)?.as_ref()
     }
 
-    fn entry_mut(&mut self, slot: Slot) -> &mut FetchEntry {
+    fn entry_mut(&mut self, slot: FetchSlot) -> &mut FetchEntry {
         self.entries[slot as usize].as_mut().expect("the slot is in use")
     }
 
     /// The partition that the request probably names next.
-    fn predicted(&self) -> Option<(Slot, &FetchEntry)> {
+    fn predicted(&self) -> Option<(FetchSlot, &FetchEntry)> {
         let slot = self.get(self.last_named)?.successor;
         Some((slot, self.get(slot)?))
     }
 
-    fn add(&mut self, topic: &Rc<TopicKey>, index: i32, position: Position) -> Slot {
+    fn add(&mut self, topic: &Rc<TopicKey>, index: i32, position: FetchPosition) -> FetchSlot {
         let slot = self.free.pop().unwrap_or_else(|| {
             self.entries.push(None);
-            self.entries.len() as Slot - 1
+            self.entries.len() as FetchSlot - 1
         });
         let of_topic = self.slots.entry(topic.clone()).or_default();
         if of_topic.is_empty() {
@@ -288,7 +288,7 @@ impl FetchSet {
     }
 
     /// Every change that can make a partition quiet or active goes through here.
-    fn change(&mut self, slot: Slot, change: impl FnOnce(&mut FetchEntry)) {
+    fn change(&mut self, slot: FetchSlot, change: impl FnOnce(&mut FetchEntry)) {
         let entry = self.entry_mut(slot);
         change(entry);
         if entry.is_quiet() {

@@ -6,14 +6,14 @@ use super::share_queues::{configure, configure_request, of_queue, progress, sett
 use crate::access::Right;
 use crate::api::{GroupConfig, RecordChange, command};
 use crate::format::group_record::GroupRecord;
-use crate::kafka_configs::Edit;
+use crate::kafka_configs::ConfigEdit;
 use crate::ordered::OrderedMap;
 use crate::queue_settings::{QueueChange, QueueSettings};
 use alloc::format;
 use alloc::string::ToString;
 
 /// The values that were set. They include what `plimsoll queue alter` has set in the first of the group's queues.
-pub(super) async fn own_values(exchange: &Exchange, group: &str) -> Outcome<OrderedMap<String, String>> {
+pub(super) async fn own_values(exchange: &Exchange, group: &str) -> KafkaResult<OrderedMap<String, String>> {
     let mut record = record_of(exchange, group).await.map_err(|it| it.replacing(INVALID_GROUP_ID, INVALID_REQUEST))?;
     if let Some(settings) = settings_in_force(exchange, group, &record).await {
         for (config, setting) in GroupConfig::OF_QUEUES {
@@ -36,10 +36,10 @@ async fn settings_in_force(exchange: &Exchange, group: &str, record: &GroupRecor
 pub(super) async fn alter(
     exchange: &Exchange,
     group: &str,
-    edits: Vec<(String, Edit)>,
+    edits: Vec<(String, ConfigEdit)>,
     replaces_all: bool,
     validate_only: bool,
-) -> Outcome {
+) -> KafkaResult {
     authorize_manager(exchange, group).await?;
     let mut record = record_of(exchange, group).await.map_err(|it| it.replacing(INVALID_GROUP_ID, INVALID_REQUEST))?;
     let mut changes = OrderedMap::new();
@@ -49,10 +49,10 @@ pub(super) async fn alter(
     for (name, edit) in edits {
         exchange.next_entry().await;
         match (GroupConfig::named(&name), edit) {
-            (None, Edit::Delete) => {}
+            (None, ConfigEdit::Delete) => {}
             (None, _) => return Err(Failure::of_config(format!("{name:.60} is no config of a group"))),
-            (Some(config), Edit::Delete) => drop(changes.insert(config.name, None)),
-            (Some(config), Edit::Set(value)) => {
+            (Some(config), ConfigEdit::Delete) => drop(changes.insert(config.name, None)),
+            (Some(config), ConfigEdit::Set(value)) => {
                 config.check(&value).map_err(Failure::of_config)?;
                 changes.insert(config.name, Some(value));
             }

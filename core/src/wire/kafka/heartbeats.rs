@@ -44,7 +44,11 @@ response! {
 }
 
 /// Runs a heartbeat that was read, and writes the response.
-pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Outcome<MemberHeartbeat>) -> Option<()> {
+pub(super) async fn respond(
+    exchange: &mut Exchange,
+    group: &str,
+    heartbeat: KafkaResult<MemberHeartbeat>,
+) -> Option<()> {
     let knows_id = heartbeat.as_ref().is_ok_and(|heartbeat| !heartbeat.member.is_empty());
     let mut result = match heartbeat {
         Ok(heartbeat) => run(exchange, group, heartbeat).await,
@@ -73,7 +77,7 @@ pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Out
     Some(())
 }
 
-async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbeat) -> Outcome<MemberAssignment> {
+async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbeat) -> KafkaResult<MemberAssignment> {
     if group.trim().is_empty() {
         return Err(Failure::new(INVALID_REQUEST, "the group id is empty; set group.id"));
     }
@@ -127,7 +131,7 @@ async fn topics_of(
     exchange: &mut Exchange,
     subscription: &Subscription,
     missing: &mut OrderedSet<Arc<str>>,
-) -> Outcome<SubscribedTopics> {
+) -> KafkaResult<SubscribedTopics> {
     let mut topics = SubscribedTopics::new();
     for name in &subscription.names {
         exchange.kept_bytes += TOPIC_BYTES + name.len();

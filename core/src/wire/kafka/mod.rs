@@ -49,7 +49,7 @@ use crate::error::{Code, RequestError};
 use crate::event::RECEIVED_BYTES_MAX;
 use crate::format::kafka_fields::FieldReader;
 use crate::scripts::{Script, ScriptOrder};
-use crate::wire::{Codec, Form, Limits, Next, Traits, UnservedRequest};
+use crate::wire::{Codec, Form, Next, RequestLimits, Traits, UnservedRequest};
 use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -120,7 +120,7 @@ impl Codec for KafkaCodec {
     /// The protocol has no place for the error before the end of a connection.
     fn encode_error(&self, _: &mut Vec<u8>, _: &RequestError, _: Option<&Form>) {}
 
-    fn set_limits(&mut self, _: Limits) {}
+    fn set_limits(&mut self, _: RequestLimits) {}
 
     fn finds_primary(&self) -> bool {
         true

@@ -17,7 +17,7 @@ pub(super) struct LocatedOffset {
 /// `current_leader_epoch`: negative if the client knows none.
 pub(super) async fn locate(
     exchange: &Exchange,
-    place: Outcome<TopicPartition>,
+    place: KafkaResult<TopicPartition>,
     current_leader_epoch: i32,
     query: OffsetQuery,
     isolation: Isolation,

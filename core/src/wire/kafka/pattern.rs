@@ -25,7 +25,7 @@ pub(super) struct Pattern {
 }
 
 impl Pattern {
-    pub(super) fn compile(text: &str) -> Outcome<Pattern> {
+    pub(super) fn compile(text: &str) -> KafkaResult<Pattern> {
         let invalid = |why: &str| Failure::new(INVALID_REGULAR_EXPRESSION, format!("the pattern is not valid: {why}"));
         if text.len() > PATTERN_BYTES_MAX {
             return Err(invalid(&format!("it has more than {PATTERN_BYTES_MAX} bytes; subscribe to names instead")));

@@ -4,7 +4,7 @@
 //! Those can't name a transaction, so a transaction's batch stays a record batch, without compression if need be.
 
 use super::failure::{
-    CORRUPT_MESSAGE, Failure, INVALID_RECORD, MESSAGE_TOO_LARGE, Outcome, UNSUPPORTED_COMPRESSION_TYPE,
+    CORRUPT_MESSAGE, Failure, INVALID_RECORD, KafkaResult, MESSAGE_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE,
     UNSUPPORTED_FOR_MESSAGE_FORMAT,
 };
 use super::records::{put_sized, zigzag};
@@ -81,7 +81,7 @@ impl<'a> ProducedBatch<'a> {
         partition: u32,
         rules: &'a ProduceRules,
         message_bytes_max: u32,
-    ) -> Outcome<ProducedBatch<'a>> {
+    ) -> KafkaResult<ProducedBatch<'a>> {
         let bytes_max = batch_bytes_max(message_bytes_max);
         if bytes.get(16).is_some_and(|magic| *magic != MAGIC) {
             return Err(Failure::new(UNSUPPORTED_FOR_MESSAGE_FORMAT, "use the format of Kafka 0.11 or later"));
@@ -130,7 +130,7 @@ impl<'a> ProducedBatch<'a> {
     }
 
     /// Checks the records. `held_bytes`: the memory that the script has beside them.
-    pub(super) async fn check(&self, client: &Client, held_bytes: usize, may_keep: bool) -> Outcome<CheckedBatch> {
+    pub(super) async fn check(&self, client: &Client, held_bytes: usize, may_keep: bool) -> KafkaResult<CheckedBatch> {
         let room = client.compute_room();
         let work_bytes =
             self.bytes.len() * if self.head.compression == Compression::None { 1 } else { UNPACKING_FACTOR };
@@ -155,7 +155,7 @@ impl<'a> ProducedBatch<'a> {
         client.compute(2 * bytes_max, check).await
     }
 
-    async fn check_with(&self, runner: Runner<'_>, held_bytes: usize, may_keep: bool) -> Outcome<CheckedBatch> {
+    async fn check_with(&self, runner: Runner<'_>, held_bytes: usize, may_keep: bool) -> KafkaResult<CheckedBatch> {
         let records = &self.bytes[HEAD_BYTES..];
         if self.head.compression == Compression::None {
             if self.is_transactional() {
@@ -178,7 +178,7 @@ impl<'a> ProducedBatch<'a> {
         })?;
         let held_bytes = held_bytes + unpacked.bytes.capacity();
         if may_keep && unpacked.is_portable {
-            let Scan { mut head, due, refusal_if_new, is_portable, .. } =
+            let RecordScan { mut head, due, refusal_if_new, is_portable, .. } =
                 self.scan(runner, held_bytes, &unpacked.bytes, None).await?;
             if is_portable {
                 drop(unpacked);
@@ -203,8 +203,13 @@ impl<'a> ProducedBatch<'a> {
     }
 
     /// Checks the records, and makes a record batch without compression of them.
-    async fn keep_uncompressed(&self, runner: Runner<'_>, held_bytes: usize, records: &[u8]) -> Outcome<CheckedBatch> {
-        let Scan { mut head, due, refusal_if_new, is_portable, .. } =
+    async fn keep_uncompressed(
+        &self,
+        runner: Runner<'_>,
+        held_bytes: usize,
+        records: &[u8],
+    ) -> KafkaResult<CheckedBatch> {
+        let RecordScan { mut head, due, refusal_if_new, is_portable, .. } =
             self.scan(runner, held_bytes, records, None).await?;
         let batch = if is_portable {
             head.compression = Compression::None;
@@ -218,7 +223,12 @@ impl<'a> ProducedBatch<'a> {
     }
 
     /// Encodes valid records again, so that every consumer reads from them what the broker does.
-    async fn rewrite(&self, runner: Runner<'_>, held_bytes: usize, mut rest: &[u8]) -> Outcome<(BatchHead, Vec<u8>)> {
+    async fn rewrite(
+        &self,
+        runner: Runner<'_>,
+        held_bytes: usize,
+        mut rest: &[u8],
+    ) -> KafkaResult<(BatchHead, Vec<u8>)> {
         let mut head = self.head;
         head.compression = Compression::None;
         let (mut out, mut fields, mut paused_at) = (Vec::with_capacity(rest.len()), Vec::new(), 0);
@@ -246,11 +256,12 @@ impl<'a> ProducedBatch<'a> {
     }
 
     /// Checks the records, and makes plain messages of them.
-    async fn convert(&self, runner: Runner<'_>, held_bytes: usize, records: &[u8]) -> Outcome<CheckedBatch> {
+    async fn convert(&self, runner: Runner<'_>, held_bytes: usize, records: &[u8]) -> KafkaResult<CheckedBatch> {
         // Without headers a message takes at most 15 bytes more than its record, and the producer takes 12.
         let count = (self.count as usize).min(records.len() / RECORD_BYTES_MIN);
         let mut messages = Vec::with_capacity((records.len() + 16 * (count + 1)).min(self.bytes_max));
-        let Scan { due, refusal_if_new, .. } = self.scan(runner, held_bytes, records, Some(&mut messages)).await?;
+        let RecordScan { due, refusal_if_new, .. } =
+            self.scan(runner, held_bytes, records, Some(&mut messages)).await?;
         Ok(CheckedBatch { batch: Batch::of_messages(self.count, messages, due), refusal_if_new })
     }
 
@@ -261,9 +272,9 @@ impl<'a> ProducedBatch<'a> {
         held_bytes: usize,
         records: &'r [u8],
         mut messages: Option<&mut Vec<u8>>,
-    ) -> Outcome<Scan<'r>> {
+    ) -> KafkaResult<RecordScan<'r>> {
         let mut scan =
-            Scan { rest: records, head: self.head, due: Due::default(), refusal_if_new: None, is_portable: true };
+            RecordScan { rest: records, head: self.head, due: Due::default(), refusal_if_new: None, is_portable: true };
         scan.head.unpacked_bytes = records.len() as u32;
         while scan.head.count < self.count {
             let before = scan.head.plain_bytes;
@@ -282,8 +293,8 @@ impl<'a> ProducedBatch<'a> {
         if scan.rest.is_empty() { Ok(scan) } else { Err(invalid("the number of records is wrong")) }
     }
 
-    fn scan_step(&self, scan: &mut Scan<'_>, now_ms: i64, mut messages: Option<&mut Vec<u8>>) -> Outcome<()> {
-        let Scan { rest, head, due, refusal_if_new, is_portable } = scan;
+    fn scan_step(&self, scan: &mut RecordScan<'_>, now_ms: i64, mut messages: Option<&mut Vec<u8>>) -> KafkaResult<()> {
+        let RecordScan { rest, head, due, refusal_if_new, is_portable } = scan;
         let rules = &self.rules.records;
         let allowed_times = allowed_times(rules, now_ms);
         let record_bytes_max = rules.decompressed_bytes_max.filter(|_| head.compression != Compression::None);
@@ -360,7 +371,7 @@ impl Runner<'_> {
 }
 
 /// What the records before `rest` have shown.
-struct Scan<'a> {
+struct RecordScan<'a> {
     rest: &'a [u8],
     head: BatchHead,
     due: Due,
@@ -370,7 +381,7 @@ struct Scan<'a> {
 }
 
 /// A producer's default partitioner picks any partition. So a record must name the priority that it gets there (P28).
-fn check_priority(record: &Record<'_>, index: usize, priority: u32) -> Outcome<()> {
+fn check_priority(record: &Record<'_>, index: usize, priority: u32) -> KafkaResult<()> {
     let named = match record.headers().filter(|(name, _)| *name == PRIORITY_HEADER.as_bytes()).last() {
         Some((_, value)) => str::from_utf8(value.unwrap_or_default()).ok().and_then(|text| text.parse().ok()),
         None => Some(0),

@@ -30,7 +30,7 @@ request! {
 }
 
 impl AclFilter {
-    pub(super) fn check(&self) -> Outcome {
+    pub(super) fn check(&self) -> KafkaResult {
         let is_known = (1..=7).contains(&self.resource_type_filter)
             && (1..=4).contains(&self.pattern_type_filter)
             && (1..=15).contains(&self.operation)
@@ -56,7 +56,7 @@ impl AclFilter {
     }
 }
 
-pub(super) fn algorithm_of(mechanism: i8) -> Outcome<Algorithm> {
+pub(super) fn algorithm_of(mechanism: i8) -> KafkaResult<Algorithm> {
     let found = MECHANISMS.iter().find(|(code, _)| *code == mechanism).map(|(_, algorithm)| *algorithm);
     found.ok_or_else(|| Failure::new(UNSUPPORTED_SASL_MECHANISM, "the mechanism must be SCRAM-SHA-256 or -512"))
 }
@@ -75,7 +75,7 @@ pub(super) enum Purpose {
 }
 
 /// All provisioned users.
-pub(super) async fn list(exchange: &Exchange, purpose: Purpose) -> Outcome<UserRegistry> {
+pub(super) async fn list(exchange: &Exchange, purpose: Purpose) -> KafkaResult<UserRegistry> {
     match run(exchange, command::ListProvisioned { is_durable: purpose == Purpose::Describe }.into()).await? {
         Reply::Provisioned(registry) => {
             if purpose == Purpose::Describe {
@@ -88,7 +88,7 @@ pub(super) async fn list(exchange: &Exchange, purpose: Purpose) -> Outcome<UserR
 }
 
 /// All ACLs, sorted by their resources.
-pub(super) async fn list_acls(exchange: &mut Exchange, purpose: Purpose) -> Outcome<Vec<Acl>> {
+pub(super) async fn list_acls(exchange: &mut Exchange, purpose: Purpose) -> KafkaResult<Vec<Acl>> {
     let mut acls = Vec::new();
     for user in list(exchange, purpose).await?.users() {
         exchange.next_entry().await;
@@ -100,7 +100,7 @@ pub(super) async fn list_acls(exchange: &mut Exchange, purpose: Purpose) -> Outc
 }
 
 /// Fails unless the client may change ACLs and credentials, and so many at once.
-pub(super) async fn authorize(exchange: &Exchange, entries: usize) -> Outcome {
+pub(super) async fn authorize(exchange: &Exchange, entries: usize) -> KafkaResult {
     run(exchange, command::CheckProvision { user: None }.into()).await?;
     if entries > ENTRIES_MAX {
         return Err(Failure::new(INVALID_REQUEST, format!("a request can have {ENTRIES_MAX} entries; split it")));
@@ -109,16 +109,16 @@ pub(super) async fn authorize(exchange: &Exchange, entries: usize) -> Outcome {
 }
 
 /// Fails if this is a user of the file.
-pub(super) async fn check_user(exchange: &Exchange, user: &str) -> Outcome {
+pub(super) async fn check_user(exchange: &Exchange, user: &str) -> KafkaResult {
     run(exchange, command::CheckProvision { user: Some(user.into()) }.into()).await.map(drop)
 }
 
 /// Makes all changes or none, and waits until they are as safe as they can be.
-pub(super) async fn store(exchange: &Exchange, changes: Vec<AccessChange>) -> Outcome {
+pub(super) async fn store(exchange: &Exchange, changes: Vec<AccessChange>) -> KafkaResult {
     run(exchange, command::Provision { changes: Rc::from(changes) }.into()).await.map(drop)
 }
 
-async fn run(exchange: &Exchange, request: Request) -> Outcome<Reply> {
+async fn run(exchange: &Exchange, request: Request) -> KafkaResult<Reply> {
     let result = exchange.run(request, failure_of).await;
     // Admin clients give up at any code, but repeat a request that gets no response.
     if result.error_code() == NOT_CONTROLLER {

@@ -14,7 +14,7 @@ const NO_USER: &str = "(unknown)";
 
 /// Takes a token of the client, and returns the broker's. `None`: the broker stops, so the connection is to be closed.
 /// A client would take any error for a wrong password, and give up.
-pub(super) async fn step(exchange: &Exchange, token: &[u8]) -> Option<Outcome<String>> {
+pub(super) async fn step(exchange: &Exchange, token: &[u8]) -> Option<KafkaResult<String>> {
     let state = exchange.connection.borrow_mut().replace_sasl(Sasl::NotBegun);
     let result = match state {
         Sasl::NotBegun => return Some(Err(Failure::new(ILLEGAL_SASL_STATE, "send SaslHandshake first"))),

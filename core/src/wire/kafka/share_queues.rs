@@ -22,7 +22,7 @@ use alloc::format;
 use alloc::sync::Arc;
 
 /// The escaped name of the group's work queues.
-pub(super) fn queue_name(group: &str) -> Outcome<String> {
+pub(super) fn queue_name(group: &str) -> KafkaResult<String> {
     match names::check(group.as_bytes()) {
         Ok(name) => Ok(names::escape(name).into()),
         Err(why) => Err(Failure::new(INVALID_GROUP_ID, format!("a share group is named as a work queue: {why}"))),
@@ -34,14 +34,14 @@ pub(super) async fn progress(
     exchange: &Exchange,
     group: &str,
     topic: &Arc<str>,
-) -> Outcome<Vec<Option<QueueProgress>>> {
+) -> KafkaResult<Vec<Option<QueueProgress>>> {
     let result = group_command(exchange, command::DescribeQueue { group: group.into(), topic: topic.clone() }).await;
     // The client has read the group's record before.
     result.map_err(|failure| failure.replacing(GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED))
 }
 
 /// For a step of a request about a whole group. A topic or a queue that was deleted meanwhile leaves nothing to do.
-pub(super) fn unless_deleted(failure: Failure) -> Outcome {
+pub(super) fn unless_deleted(failure: Failure) -> KafkaResult {
     if failure.code == UNKNOWN_TOPIC_OR_PARTITION { Ok(()) } else { Err(failure) }
 }
 
@@ -59,7 +59,7 @@ pub(super) async fn ensure(
     group: &str,
     topics: &SubscribedTopics,
     subscribed_ms: Option<i64>,
-) -> Outcome<OrderedMap<u128, Failure>> {
+) -> KafkaResult<OrderedMap<u128, Failure>> {
     let record = record_of(exchange, group).await?;
     // Another member may just have added a queue, and a crash can still undo that.
     group_command(exchange, command::Settle { group: group.into() }).await?;
@@ -119,7 +119,12 @@ async fn is_newer(exchange: &Exchange, topic: &SubscribedTopic, than_ms: Option<
 
 /// Returns how many partitions have the queue. `newcomer`: the record of a group that has not used it yet. The queue
 /// gets the configs that were set for that group, if the client may manage the topic.
-async fn inspect(exchange: &Exchange, group: &str, topic: &Arc<str>, newcomer: Option<&GroupRecord>) -> Outcome<usize> {
+async fn inspect(
+    exchange: &Exchange,
+    group: &str,
+    topic: &Arc<str>,
+    newcomer: Option<&GroupRecord>,
+) -> KafkaResult<usize> {
     let partitions = progress(exchange, group, topic).await?;
     let count = partitions.iter().flatten().count();
     // If an ordered group has the name, fail before anything is stored.
@@ -162,7 +167,7 @@ async fn create(
     topic: &SubscribedTopic,
     record: &GroupRecord,
     start: ShareStart,
-) -> Outcome {
+) -> KafkaResult {
     let settings = settings_for(record, &topic.name, true);
     let begins_at_end = start != ShareStart::Earliest;
     let mut queue = NewQueue { name: queue_name(group)?, settings, begins_at_end, ..NewQueue::default() };
@@ -186,7 +191,11 @@ async fn create(
 }
 
 /// The first offset from this time on, by the name of each partition.
-async fn offsets_at(exchange: &Exchange, topic: &SubscribedTopic, time_ms: i64) -> Outcome<OrderedMap<String, u64>> {
+async fn offsets_at(
+    exchange: &Exchange,
+    topic: &SubscribedTopic,
+    time_ms: i64,
+) -> KafkaResult<OrderedMap<String, u64>> {
     let mut offsets = OrderedMap::new();
     for index in 0..topic.partitions {
         // The end comes first, so that a search that finds nothing skips no message that comes meanwhile.
@@ -205,7 +214,7 @@ async fn offsets_at(exchange: &Exchange, topic: &SubscribedTopic, time_ms: i64) 
 }
 
 /// Changes the settings in one partition after the other, as `plimsoll queue alter` does.
-pub(super) async fn configure(exchange: &Exchange, group: &str, topic: &Arc<str>, change: QueueChange) -> Outcome {
+pub(super) async fn configure(exchange: &Exchange, group: &str, topic: &Arc<str>, change: QueueChange) -> KafkaResult {
     if change.is_empty() {
         return Ok(());
     }
@@ -232,12 +241,12 @@ pub(super) fn configure_request(
     group: &str,
     queue: &QueueProgress,
     change: QueueChange,
-) -> Outcome<command::Configure> {
+) -> KafkaResult<command::Configure> {
     Ok(command::Configure { topic: Some((*queue.log).into()), group: queue_name(group)?, change: change.into() })
 }
 
 /// Fails unless it is a share group without members. `may_be_new`: or there is no such group.
-pub(super) async fn check_idle(exchange: &Exchange, group: &str, may_be_new: bool) -> Outcome {
+pub(super) async fn check_idle(exchange: &Exchange, group: &str, may_be_new: bool) -> KafkaResult {
     let view = group_command(exchange, command::DescribeGroup { group: group.into() }).await?;
     match (view.state, view.group_type) {
         (GroupState::Dead, _) if may_be_new => Ok(()),
@@ -249,7 +258,7 @@ pub(super) async fn check_idle(exchange: &Exchange, group: &str, may_be_new: boo
 }
 
 /// Fails if the client can't delete the queue in this topic. Workers of other protocols may still use it.
-pub(super) async fn check_deletion(exchange: &Exchange, group: &str, topic: &Arc<str>) -> Outcome {
+pub(super) async fn check_deletion(exchange: &Exchange, group: &str, topic: &Arc<str>) -> KafkaResult {
     exchange.command(command::Authorize { right: Right::Manage, topic: topic.clone() }).await?;
     if progress(exchange, group, topic).await?.iter().flatten().any(|queue| queue.has_consumers) {
         let message = format!("work queue {group} of {} has consumers; stop them first", names::unescape(topic));
@@ -259,7 +268,7 @@ pub(super) async fn check_deletion(exchange: &Exchange, group: &str, topic: &Arc
 }
 
 /// The queue need not exist.
-pub(super) async fn delete(exchange: &Exchange, group: &str, topic: &str) -> Outcome {
+pub(super) async fn delete(exchange: &Exchange, group: &str, topic: &str) -> KafkaResult {
     let request = command::DeleteQueue { topic: Some(topic.into()), group: queue_name(group)? };
     match exchange.client.call(request).await {
         Err(error) if !error.is(Code::NoGroup) && !error.is(Code::WrongKind) => Err(of_queue(error)),

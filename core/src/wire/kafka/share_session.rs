@@ -65,12 +65,12 @@ pub(super) struct SessionRequest {
     member: Arc<str>,
     epoch: i32,
     /// An operation's index is its place in here, counted from 1.
-    acknowledged: Vec<(TopicIdPartition, Outcome)>,
+    acknowledged: Vec<(TopicIdPartition, KafkaResult)>,
     unanswered: usize,
 }
 
 impl SessionRequest {
-    pub(super) fn new(group: &str, member: &str, epoch: i32) -> Outcome<SessionRequest> {
+    pub(super) fn new(group: &str, member: &str, epoch: i32) -> KafkaResult<SessionRequest> {
         check_id("the group id", group)?;
         check_id("the member id", member)?;
         let member = names::escape(member).into();
@@ -86,7 +86,7 @@ impl SessionRequest {
         exchange: &Exchange,
         added: Vec<TopicIdPartition>,
         forgotten: Vec<TopicIdPartition>,
-    ) -> Outcome<SessionView> {
+    ) -> KafkaResult<SessionView> {
         let (group, member) = (self.group.clone(), self.member.clone());
         group_command(exchange, command::Advance { group, member, epoch: self.epoch, added, forgotten }).await
     }
@@ -120,7 +120,7 @@ impl SessionRequest {
     }
 
     /// Waits for the acknowledgements, and ends the session if this is its last request.
-    pub(super) async fn finish(mut self, exchange: &Exchange) -> Vec<(TopicIdPartition, Outcome)> {
+    pub(super) async fn finish(mut self, exchange: &Exchange) -> Vec<(TopicIdPartition, KafkaResult)> {
         self.await_acknowledgements(exchange).await;
         if self.epoch == ShareCommand::LAST_EPOCH {
             // If this fails, the session ends with its connection.

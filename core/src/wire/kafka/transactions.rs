@@ -8,7 +8,7 @@ use core::ops::RangeInclusive;
 
 const TRANSACTIONAL_ID_BYTES: RangeInclusive<usize> = 1..=1024;
 
-pub(super) fn transactional_id(id: &str) -> Outcome<Arc<str>> {
+pub(super) fn transactional_id(id: &str) -> KafkaResult<Arc<str>> {
     if !TRANSACTIONAL_ID_BYTES.contains(&id.len()) {
         return Err(Failure::new(INVALID_REQUEST, "a transactional id has 1 to 1024 bytes"));
     }
@@ -16,18 +16,18 @@ pub(super) fn transactional_id(id: &str) -> Outcome<Arc<str>> {
 }
 
 /// A transactional id that the client may use. After this, a denial is about a topic or a group.
-pub(super) async fn authorized_id(exchange: &Exchange, id: &str) -> Outcome<Arc<str>> {
+pub(super) async fn authorized_id(exchange: &Exchange, id: &str) -> KafkaResult<Arc<str>> {
     let id = transactional_id(id)?;
     coordinate(exchange, command::AuthorizeId { id: id.clone() }).await.map(|_| id)
 }
 
 /// The name of a group whose offsets a transaction is to commit.
-pub(super) fn group_name(group: &str) -> Outcome<Arc<str>> {
+pub(super) fn group_name(group: &str) -> KafkaResult<Arc<str>> {
     if GROUP_NAME_BYTES.contains(&group.len()) { Ok(group.into()) } else { Err(Failure::new(INVALID_GROUP_ID, "")) }
 }
 
 /// Runs a command, and fails with the codes that clients expect from a transaction coordinator.
-pub(super) async fn coordinate<C: Command>(exchange: &Exchange, command: C) -> Outcome<C::Output> {
+pub(super) async fn coordinate<C: Command>(exchange: &Exchange, command: C) -> KafkaResult<C::Output> {
     exchange.run(command.into(), Failure::of_transaction).await.map(C::output)
 }
 
@@ -35,7 +35,7 @@ pub(super) async fn coordinate<C: Command>(exchange: &Exchange, command: C) -> O
 ///
 /// `None`: the request may be meant for an earlier transaction, so its connection is closed. A client that still
 /// waits for the response repeats the request on a new one.
-pub(super) fn code_or_close<T>(outcome: &Outcome<T>, knows_fenced: bool) -> Option<i16> {
+pub(super) fn code_or_close<T>(outcome: &KafkaResult<T>, knows_fenced: bool) -> Option<i16> {
     match outcome.error_code() {
         NETWORK_EXCEPTION => None,
         PRODUCER_FENCED if !knows_fenced => Some(INVALID_PRODUCER_EPOCH),

@@ -6,8 +6,10 @@ use super::quote::quoted;
 use super::words::{Verb, Words, parse_position};
 use crate::error::RequestError;
 use crate::ordered::OrderedSet;
-use crate::scripts::failed::{AT_ONCE, Action, DeadLetterScope, FailedJobsRequest, Readers, Response};
-use crate::wire::Limits;
+use crate::scripts::failed::{
+    AT_ONCE, DeadLetterScope, FailedJobsAction, FailedJobsRequest, FailedJobsResponse, Readers,
+};
+use crate::wire::RequestLimits;
 use crate::wire::features::Features;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
@@ -30,7 +32,7 @@ pub(super) static VERBS: [Verb; 4] = [
 pub(in crate::wire) fn read(
     name: &[u8],
     rest: &[u8],
-    limits: Limits,
+    limits: RequestLimits,
 ) -> Option<Result<FailedJobsRequest, RequestError>> {
     read_with(name, rest, Features::default(), limits)
 }
@@ -40,19 +42,23 @@ pub(super) fn read_with(
     name: &[u8],
     rest: &[u8],
     features: Features,
-    limits: Limits,
+    limits: RequestLimits,
 ) -> Option<Result<FailedJobsRequest, RequestError>> {
     let scope = if features.partitions { DeadLetterScope::AllLogs } else { DeadLetterScope::Unpartitioned };
     VERBS.iter().find(|verb| verb.is(name)).map(|verb| words(Words::new(verb, rest), scope, limits))
 }
 
-fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result<FailedJobsRequest, RequestError> {
+fn words(
+    mut words: Words<'_>,
+    scope: DeadLetterScope,
+    limits: RequestLimits,
+) -> Result<FailedJobsRequest, RequestError> {
     let topic = words.topic()?;
     let is_redrive = words.verb.name == "REDRIVE";
     let group = if is_redrive || words.takes("*") { None } else { Some(words.group()?) };
     let (range, only) = (0..u64::MAX, OrderedSet::new());
     let mut failed = FailedJobsRequest {
-        action: Action::Drop,
+        action: FailedJobsAction::Drop,
         readers: Readers::OwnQueue,
         topic,
         group,
@@ -73,11 +79,11 @@ fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result
         }
         words.end()?;
         let readers = Readers::All(Rc::new(move |attributes, value| check_limits(attributes, value, &limits)));
-        return Ok(FailedJobsRequest { action: Action::Retry, readers, ..failed });
+        return Ok(FailedJobsRequest { action: FailedJobsAction::Retry, readers, ..failed });
     }
     if words.verb.name == "FAILED" {
         failed.range.start = words.number("the offset")?;
-        failed.action = Action::List(words.positive("the number of messages")?.min(LETTERS_MAX));
+        failed.action = FailedJobsAction::List(words.positive("the number of messages")?.min(LETTERS_MAX));
     } else if scope == DeadLetterScope::AllLogs && words.clone().next().and_then(parse_position).is_some() {
         while let Some(job) = words.clone().next().and_then(parse_position) {
             failed.jobs.insert(job);
@@ -87,7 +93,7 @@ fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result
         select_offsets(&mut words, &mut failed)?;
     }
     if words.verb.name == "RETRY" {
-        failed.action = Action::Retry;
+        failed.action = FailedJobsAction::Retry;
     }
     while let Some(word) = words.next() {
         if word == b"since-creation" && words.verb.name == "FAILED" && !failed.since_creation {
@@ -122,11 +128,11 @@ fn select_offsets(words: &mut Words<'_>, failed: &mut FailedJobsRequest) -> Resu
     Ok(())
 }
 
-pub(super) fn write(out: &mut Vec<u8>, result: Result<Response, RequestError>, features: Features) {
+pub(super) fn write(out: &mut Vec<u8>, result: Result<FailedJobsResponse, RequestError>, features: Features) {
     let with_cause = features.causes;
     match result {
-        Ok(Response::Reply(reply)) => encode_for(out, &reply, features),
-        Ok(Response::Redriven(letters)) => {
+        Ok(FailedJobsResponse::Reply(reply)) => encode_for(out, &reply, features),
+        Ok(FailedJobsResponse::Redriven(letters)) => {
             for redriven in &letters {
                 number(out, "LETTER ", redriven.letter);
                 out.push(b' ');

@@ -5,7 +5,7 @@ use super::quote::quoted;
 use super::words::{Verb, Words, parse_number};
 use crate::error::{Code, RequestError};
 use crate::ordered::OrderedMap;
-use crate::scripts::kafka_groups::{GroupRequest, GroupSummary, ResetTarget, Response};
+use crate::scripts::kafka_groups::{GroupRequest, GroupSummary, GroupsResponse, ResetTarget};
 use crate::wire::kafka::{GROUP_NAME_BYTES, state_name};
 use alloc::format;
 use alloc::string::String;
@@ -83,18 +83,18 @@ fn position(word: &[u8]) -> Option<(u32, u64)> {
 }
 
 /// `with_cause`: the connection has asked for the causes of errors.
-pub(super) fn write(out: &mut Vec<u8>, response: &Response, with_cause: bool) {
+pub(super) fn write(out: &mut Vec<u8>, response: &GroupsResponse, with_cause: bool) {
     match response {
-        Response::Group(report) => write_group(out, report),
-        Response::End(count) => encode_end(out, *count),
-        Response::Reset(offsets) => {
+        GroupsResponse::Group(report) => write_group(out, report),
+        GroupsResponse::End(count) => encode_end(out, *count),
+        GroupsResponse::Reset(offsets) => {
             let positions: Vec<String> = offsets.iter().map(|(index, offset)| format!("{index}:{offset}")).collect();
             number(out, "KAFKARESET ", positions.len());
             text(out, " positions=", &positions.join(","));
             out.push(b'\n');
         }
-        Response::Deleted => out.extend_from_slice(b"KAFKADELETED\n"),
-        Response::Refused(error) => encode::error(out, error, with_cause),
+        GroupsResponse::Deleted => out.extend_from_slice(b"KAFKADELETED\n"),
+        GroupsResponse::Refused(error) => encode::error(out, error, with_cause),
     }
 }
 

@@ -5,7 +5,7 @@ use super::quote::quoted;
 use super::words::{Verb, Words};
 use crate::api::TransactionView;
 use crate::error::{Code, RequestError};
-use crate::scripts::kafka_transactions::{Response, TransactionRequest, state_name};
+use crate::scripts::kafka_transactions::{TransactionRequest, TransactionsResponse, state_name};
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -42,15 +42,15 @@ fn id(words: &mut Words<'_>) -> Result<Arc<str>, RequestError> {
 }
 
 /// `with_cause`: the connection has asked for the causes of errors.
-pub(super) fn write(out: &mut Vec<u8>, response: &Response, with_cause: bool) {
+pub(super) fn write(out: &mut Vec<u8>, response: &TransactionsResponse, with_cause: bool) {
     match response {
-        Response::Transaction(view) => write_transaction(out, view),
-        Response::End(count) => encode_end(out, *count),
-        Response::Aborted { was_open } => {
+        TransactionsResponse::Transaction(view) => write_transaction(out, view),
+        TransactionsResponse::End(count) => encode_end(out, *count),
+        TransactionsResponse::Aborted { was_open } => {
             number(out, "KAFKAABORTED ", u8::from(*was_open));
             out.push(b'\n');
         }
-        Response::Refused(error) => encode::error(out, error, with_cause),
+        TransactionsResponse::Refused(error) => encode::error(out, error, with_cause),
     }
 }
 

@@ -51,7 +51,7 @@ use crate::error::{Code, ErrorKind, RequestError};
 use crate::wire::features::{
     CAUSES, DUPLICATES, ENABLE, Features, GUARDED_QUEUES, JOB_DETAILS, PARTITIONS, RUN_TIMES, TRANSACTIONS, WORKER,
 };
-use crate::wire::{Codec, Form, Limits, Next, Traits};
+use crate::wire::{Codec, Form, Next, RequestLimits, Traits};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -82,7 +82,7 @@ pub(super) fn publish(
     words: &[u8],
     default_level: Level,
     body: Body,
-    limits: &Limits,
+    limits: &RequestLimits,
     last_topic: &mut LastTopic,
 ) -> Result<Request, RequestError> {
     let awaited = PendingPublish::read(Words { verb, rest: words, default_level }, body.len(), limits, last_topic)?;
@@ -92,8 +92,8 @@ pub(super) fn publish(
 /// Decodes the requests of the line protocol and encodes the replies, for one connection.
 #[derive(Debug)]
 pub(crate) struct LineCodec {
-    limits: Limits,
-    state: State,
+    limits: RequestLimits,
+    state: LineState,
     /// The current publish gets no reply.
     quiet: bool,
     /// It reads the body of a transaction.
@@ -106,7 +106,7 @@ pub(crate) struct LineCodec {
 
 /// What the input begins with.
 #[derive(Debug)]
-enum State {
+enum LineState {
     /// A line. Its first `scanned` bytes contain no newline.
     Line { scanned: usize },
     /// The rest of a line that was refused because it is too long. If it has a body, its verb and the length of the
@@ -122,7 +122,7 @@ enum State {
     Broken,
 }
 
-const LINE_BEGINS: State = State::Line { scanned: 0 };
+const LINE_BEGINS: LineState = LineState::Line { scanned: 0 };
 
 impl Codec for LineCodec {
     /// After [`Next::NeedMore`] the input holds at most one incomplete request, and not more of it than the limits
@@ -165,7 +165,7 @@ impl Codec for LineCodec {
         self.features
     }
 
-    fn set_limits(&mut self, limits: Limits) {
+    fn set_limits(&mut self, limits: RequestLimits) {
         self.limits = limits;
     }
 
@@ -176,7 +176,7 @@ impl Codec for LineCodec {
 
 impl LineCodec {
     /// Creates the codec of a new connection.
-    pub(crate) fn new(limits: Limits) -> LineCodec {
+    pub(crate) fn new(limits: RequestLimits) -> LineCodec {
         LineCodec {
             limits,
             state: LINE_BEGINS,
@@ -196,11 +196,11 @@ impl LineCodec {
     fn next_with_reply(&mut self, input: &mut Input) -> Next {
         loop {
             match &mut self.state {
-                State::Line { scanned } if !self.quiet && *scanned < QUIET.len() && begins_with_quiet(input) => {
+                LineState::Line { scanned } if !self.quiet && *scanned < QUIET.len() && begins_with_quiet(input) => {
                     input.skip(QUIET.len());
                     (self.quiet, *scanned) = (true, 0);
                 }
-                State::Line { scanned } => match input.find(b'\n', *scanned) {
+                LineState::Line { scanned } => match input.find(b'\n', *scanned) {
                     Some(end) if end <= self.line_bytes_max() => {
                         self.state = LINE_BEGINS;
                         if let Some(next) = self.line(input, end) {
@@ -208,16 +208,16 @@ impl LineCodec {
                         }
                     }
                     None if input.len() <= self.line_bytes_max() => {
-                        self.state = State::Line { scanned: input.len() };
+                        self.state = LineState::Line { scanned: input.len() };
                         return Next::NeedMore;
                     }
                     _ => return self.overlong(input),
                 },
-                State::OverlongLine { body } => match input.find(b'\n', 0) {
+                LineState::OverlongLine { body } => match input.find(b'\n', 0) {
                     Some(end) => {
                         input.skip(end + 1);
                         self.state = match *body {
-                            Some((verb, left)) => State::RefusedBody { verb, left },
+                            Some((verb, left)) => LineState::RefusedBody { verb, left },
                             None => LINE_BEGINS,
                         };
                     }
@@ -226,23 +226,23 @@ impl LineCodec {
                         return Next::NeedMore;
                     }
                 },
-                State::Body { length, .. } | State::Parts { length, .. } if input.len() <= *length => {
+                LineState::Body { length, .. } | LineState::Parts { length, .. } if input.len() <= *length => {
                     return Next::NeedMore;
                 }
-                &mut State::Parts { level, length } => {
+                &mut LineState::Parts { level, length } => {
                     let body = input.take(length);
                     if let Err(error) = self.newline_behind_body(input, &transaction::VERB) {
                         return Next::Broken(error);
                     }
                     // Otherwise the parts behind the count would run one by one (P21).
                     if body.pieces().iter().rev().find_map(|piece| piece.last()).is_some_and(|last| *last != b'\n') {
-                        self.state = State::Broken;
+                        self.state = LineState::Broken;
                         return Next::Broken(transaction::cut_off());
                     }
                     return self.parts(level, &body).map_or_else(Next::RefusedTransaction, Next::Request);
                 }
-                State::Body { .. } => {
-                    let State::Body { awaited, length } = mem::replace(&mut self.state, LINE_BEGINS) else {
+                LineState::Body { .. } => {
+                    let LineState::Body { awaited, length } = mem::replace(&mut self.state, LINE_BEGINS) else {
                         unreachable!("just seen")
                     };
                     let body = input.take(length);
@@ -251,7 +251,7 @@ impl LineCodec {
                     }
                     return awaited.with(body, &self.limits).map_or_else(Next::Refused, Next::Request);
                 }
-                State::RefusedBody { verb, left } => {
+                LineState::RefusedBody { verb, left } => {
                     let verb = *verb;
                     *left -= input.skip(*left);
                     if input.is_empty() {
@@ -261,7 +261,7 @@ impl LineCodec {
                         return Next::Broken(error);
                     }
                 }
-                State::Broken => {
+                LineState::Broken => {
                     input.skip(usize::MAX);
                     return Next::NeedMore;
                 }
@@ -318,7 +318,7 @@ impl LineCodec {
         let line = &line[..length];
         let (verb, rest) = split_word(line);
         if is_http(verb, line) {
-            self.state = State::Broken;
+            self.state = LineState::Broken;
             return Some(Next::Broken(http()));
         }
         if let Some(words) = with_body(line) {
@@ -376,19 +376,19 @@ impl LineCodec {
     fn line_with_body(&mut self, words: Words<'_>) -> Option<Next> {
         let verb = words.verb;
         let Some(length) = body_bytes(words.clone()) else {
-            self.state = State::Broken;
+            self.state = LineState::Broken;
             return Some(Next::Broken(verb.no_length()));
         };
         let is_transaction = verb.name == transaction::VERB.name;
         let awaited = if !is_transaction {
             let awaited = PendingPublish::read(words, length, &self.limits, &mut self.last_topic);
-            awaited.map(|awaited| State::Body { awaited: Box::new(awaited), length })
+            awaited.map(|awaited| LineState::Body { awaited: Box::new(awaited), length })
         } else if mem::take(&mut self.quiet) {
             Err(no_quiet())
         } else if self.is_inner {
             Err(RequestError::new(Code::BadRequest, Transaction::VERBS))
         } else {
-            transaction::line(words, length, &self.limits).map(|level| State::Parts { level, length })
+            transaction::line(words, length, &self.limits).map(|level| LineState::Parts { level, length })
         };
         match awaited {
             Ok(state) => {
@@ -396,7 +396,7 @@ impl LineCodec {
                 None
             }
             Err(error) => {
-                self.state = State::RefusedBody { verb, left: length };
+                self.state = LineState::RefusedBody { verb, left: length };
                 Some(if is_transaction { Next::RefusedTransaction(error) } else { Next::Refused(error) })
             }
         }
@@ -432,7 +432,7 @@ impl LineCodec {
             self.state = LINE_BEGINS;
             return Ok(());
         }
-        self.state = State::Broken;
+        self.state = LineState::Broken;
         Err(verb.wrong(format_args!(
             "its bytes must be followed by a newline, not {}; the broker can't find the next request, and closes the \
              connection",
@@ -445,7 +445,7 @@ impl LineCodec {
         let mut head = [0; HEAD_BYTES_MAX];
         let filled = input.peek(&mut head);
         let head = &head[..filled];
-        self.state = State::OverlongLine { body: None };
+        self.state = LineState::OverlongLine { body: None };
         if behind_pub(head).is_some() {
             return Next::Refused(RequestError::new(
                 Code::TooLarge,
@@ -462,10 +462,10 @@ impl LineCodec {
             // it.
             let whole = head.iter().rposition(|byte| *byte == b' ').unwrap_or(0);
             let Some(length) = with_body(&head[..whole]).and_then(body_bytes) else {
-                self.state = State::Broken;
+                self.state = LineState::Broken;
                 return Next::Broken(verb.no_length());
             };
-            self.state = State::OverlongLine { body: Some((verb, length)) };
+            self.state = LineState::OverlongLine { body: Some((verb, length)) };
         } else {
             self.quiet = false;
         }

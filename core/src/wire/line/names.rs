@@ -11,16 +11,16 @@ use alloc::string::String;
 
 /// How a protocol writes a name.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::wire) enum Form {
+pub(in crate::wire) enum NameForm {
     /// `%` and two hex digits stand for a byte. A client may escape more or less than the broker does.
     Escaped,
     Raw,
 }
 
 /// `what`: a topic, a group or a consumer.
-fn read(word: &[u8], form: Form, what: &str, keep: fn(&str) -> Cow<'_, str>) -> Result<String, RequestError> {
+fn read(word: &[u8], form: NameForm, what: &str, keep: fn(&str) -> Cow<'_, str>) -> Result<String, RequestError> {
     let wrong = |why: &str| RequestError::new(Code::BadName, format!("{} can't be a {what}: {why}", quoted(word)));
-    let name: Cow<'_, [u8]> = match form == Form::Escaped && word.contains(&b'%') {
+    let name: Cow<'_, [u8]> = match form == NameForm::Escaped && word.contains(&b'%') {
         true => percent::decode(word).ok_or_else(|| wrong("write % as %25, and a space as %20"))?.into(),
         false => word.into(),
     };
@@ -36,23 +36,23 @@ fn read(word: &[u8], form: Form, what: &str, keep: fn(&str) -> Cow<'_, str>) -> 
 
 const CONSUMER: &str = "consumer";
 
-pub(in crate::wire) fn topic_name(word: &[u8], form: Form) -> Result<String, RequestError> {
+pub(in crate::wire) fn topic_name(word: &[u8], form: NameForm) -> Result<String, RequestError> {
     read(word, form, "topic", names::escape)
 }
 
-pub(in crate::wire) fn topic(word: &[u8], form: Form) -> Result<TopicRef, RequestError> {
+pub(in crate::wire) fn topic(word: &[u8], form: NameForm) -> Result<TopicRef, RequestError> {
     let name = topic_name(word, form)?;
     Ok((name != layout::DEFAULT_TOPIC).then(|| Rc::from(name)))
 }
 
-pub(in crate::wire) fn group(word: &[u8], form: Form) -> Result<String, RequestError> {
+pub(in crate::wire) fn group(word: &[u8], form: NameForm) -> Result<String, RequestError> {
     read(word, form, "group", names::escape)
 }
 
 /// With `@` and the time of a run it must fit into the text of an id.
 pub(super) fn schedule(word: &[u8]) -> Result<String, RequestError> {
     const BYTES_MAX: usize = 200;
-    let name = read(word, Form::Escaped, "schedule", names::escape)?;
+    let name = read(word, NameForm::Escaped, "schedule", names::escape)?;
     if names::unescape(&name).len() > BYTES_MAX {
         return Err(RequestError::new(Code::BadName, format!("the name of a schedule has at most {BYTES_MAX} bytes")));
     }
@@ -60,7 +60,7 @@ pub(super) fn schedule(word: &[u8]) -> Result<String, RequestError> {
 }
 
 /// It is never the name of a file, so it is kept as it is.
-pub(in crate::wire) fn consumer(word: &[u8], form: Form) -> Result<String, RequestError> {
+pub(in crate::wire) fn consumer(word: &[u8], form: NameForm) -> Result<String, RequestError> {
     read(word, form, CONSUMER, |name| name.into())
 }
 
@@ -72,9 +72,9 @@ pub(in crate::wire) struct LastTopic(TopicRef);
 impl LastTopic {
     /// The topic with this name.
     #[inline]
-    pub(in crate::wire) fn or_new(&mut self, word: &[u8], form: Form) -> Result<TopicRef, RequestError> {
+    pub(in crate::wire) fn or_new(&mut self, word: &[u8], form: NameForm) -> Result<TopicRef, RequestError> {
         let is_last = self.0.as_ref().is_some_and(|last| last.as_bytes() == word);
-        if !is_last || (form == Form::Raw && word.contains(&b'%')) {
+        if !is_last || (form == NameForm::Raw && word.contains(&b'%')) {
             self.0 = match str::from_utf8(word) {
                 Ok(name) if names::is_plain(name) => (name != layout::DEFAULT_TOPIC).then(|| Rc::from(name)),
                 _ => topic(word, form)?,

@@ -1,7 +1,7 @@
 //! Reads the verbs that publish: PUB, PUBN and PUBB.
 
 use super::attributes::{ParsedAttributes, add_header};
-use super::names::{Form, LastTopic};
+use super::names::{LastTopic, NameForm};
 use super::transaction;
 use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, line_bytes_max, line_too_long, parse_number, split_word};
 use crate::api::{Attributes, Body, Content, Level, Publish, Request, TopicRef};
@@ -9,7 +9,7 @@ use crate::error::{Code, RequestError};
 use crate::format::message::Batch;
 use crate::format::percent;
 use crate::format::producers::id_of_text;
-use crate::wire::Limits;
+use crate::wire::RequestLimits;
 use alloc::format;
 use alloc::vec::Vec;
 
@@ -71,7 +71,7 @@ pub(super) fn head<'a>(
     let (mut word, mut rest) = split_word(rest);
     let mut topic = None;
     if let Some(name) = word.strip_prefix(b"@") {
-        topic = last.or_new(name, Form::Escaped)?;
+        topic = last.or_new(name, NameForm::Escaped)?;
         (word, rest) = split_word(rest);
     }
     Ok((topic, level(&VERBS[0], word, default_level)?, rest))
@@ -103,11 +103,11 @@ impl PendingPublish {
     pub(super) fn read(
         mut words: Words<'_>,
         bytes: usize,
-        limits: &Limits,
+        limits: &RequestLimits,
         last: &mut LastTopic,
     ) -> Result<PendingPublish, RequestError> {
         let verb = words.verb;
-        let topic = words.next_if_topic().map_or(Ok(None), |name| last.or_new(name, Form::Escaped))?;
+        let topic = words.next_if_topic().map_or(Ok(None), |name| last.or_new(name, NameForm::Escaped))?;
         let level = words.level()?;
         if is_batch(verb) {
             let count = count_of_batch(&mut words, bytes, limits)?;
@@ -143,7 +143,7 @@ impl PendingPublish {
     }
 
     /// Completes the publish with its body.
-    pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Request, RequestError> {
+    pub(super) fn with(self, body: Body, limits: &RequestLimits) -> Result<Request, RequestError> {
         let PendingPublish { verb, topic, level, id, priority, messages } = self;
         let (ExpectedBody::One(ParsedAttributes { id_text, .. }) | ExpectedBody::Batch { id_text, .. }) = &messages;
         // `idText=` beside a numeric id is only shown.
@@ -165,10 +165,10 @@ impl PendingPublish {
 
 /// Reads how many messages a PUBB has, and checks the limits of a batch. Whether the body really has so many is checked
 /// in [`batch`], when the body has arrived.
-fn count_of_batch(words: &mut Words<'_>, bytes: usize, limits: &Limits) -> Result<u32, RequestError> {
+fn count_of_batch(words: &mut Words<'_>, bytes: usize, limits: &RequestLimits) -> Result<u32, RequestError> {
     let count = words.number("the number of messages")?;
     words.next();
-    let Limits { batch_messages_max, batch_bytes_max, .. } = limits;
+    let RequestLimits { batch_messages_max, batch_bytes_max, .. } = limits;
     if count == 0 {
         return Err(RequestError::new(Code::Empty, "a batch has at least one message; nothing was stored"));
     }
@@ -201,7 +201,7 @@ fn batch(
     has_attributes: bool,
     id: Option<(u64, u32)>,
     id_text: Option<&[u8]>,
-    limits: &Limits,
+    limits: &RequestLimits,
 ) -> Result<Batch, RequestError> {
     let mut rest = body.reader();
     let mut batch = Batch::with_capacity(body.len() + count as usize + 12 + id_text.map_or(0, |text| 3 + text.len()));
@@ -231,7 +231,11 @@ fn batch(
 
 /// Checks that the key, headers and value of a message together are within the highest limit of all topics.
 #[inline]
-pub(in crate::wire) fn check_size(attributes: &Attributes, value: usize, limits: &Limits) -> Result<(), RequestError> {
+pub(in crate::wire) fn check_size(
+    attributes: &Attributes,
+    value: usize,
+    limits: &RequestLimits,
+) -> Result<(), RequestError> {
     let (bytes, max) = (attributes.bytes() + value, limits.payload_bytes_max);
     if bytes > max as usize {
         return Err(RequestError::new(
@@ -246,7 +250,7 @@ pub(in crate::wire) fn check_size(attributes: &Attributes, value: usize, limits:
 }
 
 /// Checks a message that the broker has built against the limits of a PUBN.
-pub(super) fn check_limits(attributes: &Attributes, value: usize, limits: &Limits) -> Result<(), RequestError> {
+pub(super) fn check_limits(attributes: &Attributes, value: usize, limits: &RequestLimits) -> Result<(), RequestError> {
     let (mut line, mut checked) = (Vec::new(), Attributes::default());
     percent::encode(&mut line, attributes.key.as_deref().unwrap_or_default());
     for (name, value) in &attributes.headers {

@@ -1,7 +1,7 @@
 //! Reads SCHEDULE and SCHEDULES.
 
 use super::attributes::add_header;
-use super::names::{self, Form};
+use super::names::{self, NameForm};
 use super::quote::quoted;
 use super::words::Words;
 use crate::api::{Attributes, Request, ScheduleFilter, command};
@@ -63,7 +63,7 @@ pub(super) fn read_list(words: &mut Words<'_>) -> Result<Request, RequestError> 
         match split_at_equals(word) {
             (b"name", value) => name = Some(names::schedule(value)?),
             (b"after", value) => after = Some(names::schedule(value)?),
-            (b"afterTopic", value) => after_topic = Some(names::topic_name(value, Form::Escaped)?),
+            (b"afterTopic", value) => after_topic = Some(names::topic_name(value, NameForm::Escaped)?),
             _ => return Err(words.wrong(format_args!("{} is not expected here", quoted(word)))),
         }
     }

@@ -28,8 +28,13 @@ const LIMIT: u32 = 16;
 const BATCH_LIMIT: u32 = 60;
 const BATCH_MESSAGES: u32 = 5;
 
-fn limits(payload_bytes_max: u32) -> Limits {
-    Limits { payload_bytes_max, batch_bytes_max: BATCH_LIMIT, batch_messages_max: BATCH_MESSAGES, lease_ms_max: 60_000 }
+fn limits(payload_bytes_max: u32) -> RequestLimits {
+    RequestLimits {
+        payload_bytes_max,
+        batch_bytes_max: BATCH_LIMIT,
+        batch_messages_max: BATCH_MESSAGES,
+        lease_ms_max: 60_000,
+    }
 }
 
 /// Decodes a stream that arrives in these pieces. After each piece the input may hold at most one incomplete request,
@@ -741,13 +746,13 @@ fn a_body_over_the_limit_is_passed_over_without_being_kept() {
 
 #[test]
 fn no_byte_is_searched_twice() {
-    let limits = Limits { payload_bytes_max: 100, batch_bytes_max: 100, batch_messages_max: 1, lease_ms_max: 1 };
+    let limits = RequestLimits { payload_bytes_max: 100, batch_bytes_max: 100, batch_messages_max: 1, lease_ms_max: 1 };
     let mut codec = LineCodec::new(limits);
     let mut input = Input::default();
     for _ in 0..1000 {
         input.push(Bytes::from_static(b"xyz"));
         assert!(matches!(codec.next(&mut input), Next::NeedMore));
-        assert!(matches!(codec.state, State::Line { scanned } if scanned == input.len()));
+        assert!(matches!(codec.state, LineState::Line { scanned } if scanned == input.len()));
     }
 }
 

@@ -4,7 +4,7 @@
 use super::words::{Verb, Words};
 use crate::api::{Level, Request, Transaction};
 use crate::error::{Code, RequestError};
-use crate::wire::{Limits, Next};
+use crate::wire::{Next, RequestLimits};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
@@ -14,7 +14,7 @@ pub(super) static VERB: Verb = Verb {
 };
 
 /// Reads the line of a transaction whose body has `bytes` bytes, and returns its level.
-pub(super) fn line(mut words: Words<'_>, bytes: usize, limits: &Limits) -> Result<Level, RequestError> {
+pub(super) fn line(mut words: Words<'_>, bytes: usize, limits: &RequestLimits) -> Result<Level, RequestError> {
     let level = words.level()?;
     words.next();
     words.end()?;

@@ -1,7 +1,7 @@
 //! Reads the verbs whose requests are one line of words. To add one, add a row to [`VERBS`]. The verbs that publish are
 //! in [`publish`].
 
-use super::names::{self, Form};
+use super::names::{self, NameForm};
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number};
 use super::{failed, job_story, kafka_groups, kafka_transactions, kafka_users, publish, schedules, transaction};
@@ -21,10 +21,10 @@ const PENDING_MAX: u64 = 10_000;
 const TOPICS_MAX: usize = 100;
 
 /// Reads the words after a verb, up to the last optional one.
-type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
+type ReadWords = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, Read); 51] = [
+static VERBS: [(Verb, ReadWords); 51] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -289,7 +289,7 @@ static VERBS: [(Verb, Read); 51] = [
         while let Some(word) = words.next() {
             let number = word.strip_prefix(b"token=").and_then(parse_number);
             match word.strip_prefix(b"name=") {
-                Some(text) if name.is_none() => name = Some(names::consumer(text, Form::Escaped)?),
+                Some(text) if name.is_none() => name = Some(names::consumer(text, NameForm::Escaped)?),
                 None if number.is_some() && token.is_none() => token = number,
                 None if word == b"no-create" => creates_queues = false,
                 _ => return Err(words.wrong(format_args!("{} is not expected here", quoted(word)))),

@@ -1,6 +1,6 @@
 //! Reads the words of a line: topics, groups, numbers, settings and so on. Explains what is wrong with them.
 
-use super::names::{self, Form};
+use super::names::{self, NameForm};
 use super::quote::quoted;
 use crate::access;
 use crate::api::{Level, ReadFrom, SeekTo, TopicRef, percent};
@@ -11,7 +11,7 @@ use crate::queue_settings::QueueChange;
 use crate::secret::Secret;
 use crate::setting_table::{SettingChange, SettingKey, SettingRow};
 use crate::settings::Change;
-use crate::wire::Limits;
+use crate::wire::RequestLimits;
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -29,11 +29,11 @@ pub const LINE_BYTES_BESIDE_PAYLOAD: u32 = 4096;
 const DEFAULT_LEVEL: &str = "DEFAULT";
 
 #[inline]
-pub(super) fn line_bytes_max(limits: &Limits) -> usize {
+pub(super) fn line_bytes_max(limits: &RequestLimits) -> usize {
     limits.payload_bytes_max as usize + LINE_BYTES_BESIDE_PAYLOAD as usize
 }
 
-pub(super) fn line_too_long(limits: &Limits) -> RequestError {
+pub(super) fn line_too_long(limits: &RequestLimits) -> RequestError {
     let message = format!("a line may have at most {} bytes before its newline", line_bytes_max(limits));
     RequestError::new(Code::LineTooLong, message)
 }
@@ -112,12 +112,12 @@ impl<'a> Words<'a> {
     }
 
     pub(super) fn topic(&mut self) -> Result<TopicRef, RequestError> {
-        self.next_if_topic().map_or(Ok(None), |name| names::topic(name, Form::Escaped))
+        self.next_if_topic().map_or(Ok(None), |name| names::topic(name, NameForm::Escaped))
     }
 
     pub(super) fn named_topic(&mut self) -> Result<String, RequestError> {
         let name = self.next_if_topic().ok_or_else(|| self.wrong(format_args!("the topic is missing")))?;
-        names::topic_name(name, Form::Escaped)
+        names::topic_name(name, NameForm::Escaped)
     }
 
     /// Reads all remaining words as settings of a topic.
@@ -191,12 +191,12 @@ impl<'a> Words<'a> {
 
     pub(super) fn group(&mut self) -> Result<String, RequestError> {
         let word = self.expect("the group")?;
-        names::group(word, Form::Escaped)
+        names::group(word, NameForm::Escaped)
     }
 
     pub(super) fn consumer(&mut self) -> Result<String, RequestError> {
         let word = self.expect("the consumer")?;
-        names::consumer(word, Form::Escaped)
+        names::consumer(word, NameForm::Escaped)
     }
 
     /// The error never quotes the word: it can be a part of a password.

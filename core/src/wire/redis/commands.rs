@@ -3,15 +3,15 @@
 use super::arguments::{ParsedCommand, Strings, answer, checked_string, word};
 use super::encode::{Dialect, Write};
 use super::fields::LastField;
-use super::multi::{self, Multi, QueuedCommand, Step};
+use super::multi::{self, Multi, MultiStep, QueuedCommand};
 use super::streams::{self, Add, Setup};
 use super::{kafka_groups, kafka_transactions};
 use crate::api::{Attributes, Body, Content, Level, Publish, Request, TopicRef, command, percent};
 use crate::error::{Code, RequestError};
-use crate::scripts::failed::Response;
+use crate::scripts::failed::FailedJobsResponse;
 use crate::wire::features::{DUPLICATES, ENABLE, Features, TRANSACTIONS};
 use crate::wire::line::{self, LastTopic, Verb, names, parse_number, quoted};
-use crate::wire::{Form, Limits, Next};
+use crate::wire::{Form, Next, RequestLimits};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -24,10 +24,10 @@ const LINE_BYTES_KEPT: usize = 512;
 /// The most bytes of a client's name.
 const NAME_BYTES_MAX: usize = 100;
 
-type Read = fn(&mut Commands, Strings<'_>) -> Result<ParsedCommand, RequestError>;
+type ReadCommand = fn(&mut Commands, Strings<'_>) -> Result<ParsedCommand, RequestError>;
 
 /// The commands that concern the connection, as the clients of Redis expect them.
-static COMMANDS: [(&str, Read); 10] = [
+static COMMANDS: [(&str, ReadCommand); 10] = [
     ("AUTH", |commands, strings| {
         commands.dialect.greets = false;
         let (user, password) = match strings.collect::<Vec<_>>()[..] {
@@ -138,7 +138,7 @@ fn unknown(name: &[u8], strings: Strings<'_>) -> ParsedCommand {
 /// Reads the commands of one connection.
 #[derive(Debug)]
 pub(super) struct Commands {
-    pub(super) limits: Limits,
+    pub(super) limits: RequestLimits,
     pub(super) dialect: Dialect,
     pub(super) features: Features,
     pub(super) multi: Multi,
@@ -151,7 +151,7 @@ pub(super) struct Commands {
 }
 
 impl Commands {
-    pub(super) fn new(limits: Limits, connection: u64) -> Commands {
+    pub(super) fn new(limits: RequestLimits, connection: u64) -> Commands {
         let dialect = Dialect {
             version: 2,
             connection,
@@ -177,17 +177,17 @@ impl Commands {
         let name = strings.next()?;
         let is_quiet = name.eq_ignore_ascii_case(QUIET.as_bytes());
         let meaning = match self.multi.step(name, strings.clone()) {
-            Step::Run if is_quiet => return self.quiet(command, strings),
-            Step::Done(_) if is_quiet => return None,
-            Step::Run => self.meaning(command, name, strings),
-            Step::Queue => {
+            MultiStep::Run if is_quiet => return self.quiet(command, strings),
+            MultiStep::Done(_) if is_quiet => return None,
+            MultiStep::Run => self.meaning(command, name, strings),
+            MultiStep::Queue => {
                 let checked = self.part(command).map(drop);
                 self.multi.queue(command, checked, &self.limits)
             }
-            Step::Execute(commands) => {
+            MultiStep::Execute(commands) => {
                 Ok(multi::transaction(self.setup(), commands.iter().map(|command| self.part(command))))
             }
-            Step::Done(meaning) => meaning,
+            MultiStep::Done(meaning) => meaning,
         };
         Some(match meaning {
             Ok(ParsedCommand::Request(request)) => Next::Request(request),
@@ -213,7 +213,7 @@ impl Commands {
         let (name, value) = (checked_string(&mut rest)?, checked_string(&mut rest)?);
         let attributes = self.last_field.known(name, value)?;
         line::check_size(attributes, value.len(), &self.limits).ok()?;
-        let topic = self.last_topic.or_new(stream, names::Form::Raw).ok()?;
+        let topic = self.last_topic.or_new(stream, names::NameForm::Raw).ok()?;
         Some((topic, attributes, value, piece.len() - rest.len()))
     }
 
@@ -285,7 +285,7 @@ impl Commands {
         if name.len() == PUBLISHES[0].0.name.len()
             && let Some(ValueAlone { topic, level, value }) = value_alone(strings.clone())
         {
-            let topic = topic.map_or(Ok(None), |name| self.last_topic.or_new(name, names::Form::Raw));
+            let topic = topic.map_or(Ok(None), |name| self.last_topic.or_new(name, names::NameForm::Raw));
             return Some(topic.and_then(|topic| {
                 let (attributes, value) = (Attributes::default(), Body::from(command.slice_ref(value)));
                 line::check_size(&attributes, value.len(), &self.limits)?;
@@ -364,7 +364,12 @@ impl Commands {
 }
 
 /// Reads a request that has the same words as in the line protocol.
-fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) -> Result<ParsedCommand, RequestError> {
+fn request(
+    name: &[u8],
+    strings: Strings<'_>,
+    dialect: Dialect,
+    limits: RequestLimits,
+) -> Result<ParsedCommand, RequestError> {
     let mut line = Vec::new();
     strings.into_iter().try_for_each(|string| word(&mut line, string))?;
     if let Some(command) = line::read_kafka_groups(name, &line) {
@@ -384,8 +389,8 @@ fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) 
     }
     match line::read_failed(name, &line, limits) {
         Some(failed) => Ok(ParsedCommand::Script(failed?.script(move |out, result| match result {
-            Ok(Response::Reply(reply)) => dialect.encode(out, &reply),
-            Ok(Response::Redriven(letters)) => {
+            Ok(FailedJobsResponse::Reply(reply)) => dialect.encode(out, &reply),
+            Ok(FailedJobsResponse::Redriven(letters)) => {
                 out.array(letters.len() as u64);
                 for redriven in letters {
                     out.array(2);

@@ -3,19 +3,19 @@
 use super::encode::{Dialect, Write};
 use crate::api::Reply;
 use crate::format::names::unescape;
-use crate::scripts::kafka_groups::{GroupSummary, Response};
+use crate::scripts::kafka_groups::{GroupSummary, GroupsResponse};
 use crate::wire::kafka::state_name;
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-pub(super) fn write(out: &mut Vec<u8>, response: &Response, dialect: Dialect) {
+pub(super) fn write(out: &mut Vec<u8>, response: &GroupsResponse, dialect: Dialect) {
     match response {
-        Response::Group(report) => write_group(out, report, dialect),
-        Response::End(count) => dialect.encode(out, &Reply::End(*count)),
-        Response::Reset(offsets) => out.integer(offsets.len() as u64),
-        Response::Deleted => out.simple("OK"),
-        Response::Refused(error) => out.refusal(error),
+        GroupsResponse::Group(report) => write_group(out, report, dialect),
+        GroupsResponse::End(count) => dialect.encode(out, &Reply::End(*count)),
+        GroupsResponse::Reset(offsets) => out.integer(offsets.len() as u64),
+        GroupsResponse::Deleted => out.simple("OK"),
+        GroupsResponse::Refused(error) => out.refusal(error),
     }
 }
 

@@ -4,16 +4,16 @@ use super::encode::{Dialect, Write};
 use super::kafka_groups::field;
 use crate::api::{Reply, TransactionView};
 use crate::format::names::unescape;
-use crate::scripts::kafka_transactions::{Response, state_name};
+use crate::scripts::kafka_transactions::{TransactionsResponse, state_name};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-pub(super) fn write(out: &mut Vec<u8>, response: &Response, dialect: Dialect) {
+pub(super) fn write(out: &mut Vec<u8>, response: &TransactionsResponse, dialect: Dialect) {
     match response {
-        Response::Transaction(view) => write_transaction(out, view, dialect),
-        Response::End(count) => dialect.encode(out, &Reply::End(*count)),
-        Response::Aborted { was_open } => out.integer(u64::from(*was_open)),
-        Response::Refused(error) => out.refusal(error),
+        TransactionsResponse::Transaction(view) => write_transaction(out, view, dialect),
+        TransactionsResponse::End(count) => dialect.encode(out, &Reply::End(*count)),
+        TransactionsResponse::Aborted { was_open } => out.integer(u64::from(*was_open)),
+        TransactionsResponse::Refused(error) => out.refusal(error),
     }
 }
 

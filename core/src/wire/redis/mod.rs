@@ -25,7 +25,7 @@ use crate::api::{Content, Input, Publish, Reply, Request};
 use crate::error::{Code, ErrorKind, RequestError};
 use crate::format::journal::PENDING_CEILING;
 use crate::wire::line::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, parse_number, quoted};
-use crate::wire::{Codec, Form, Limits, Next, Traits};
+use crate::wire::{Codec, Form, Next, RequestLimits, Traits};
 use alloc::format;
 use alloc::vec::Vec;
 use arguments::{Strings, checked_string, short_head};
@@ -48,7 +48,7 @@ const LIST_BYTES_MAX: usize = 16 << 20;
 /// Decodes Redis's commands and encodes the replies, for one connection.
 #[derive(Debug)]
 pub(crate) struct RedisCodec {
-    state: State,
+    state: RedisState,
     commands: Commands,
     /// A command has come as a line. From then on any command can.
     has_lines: bool,
@@ -56,7 +56,7 @@ pub(crate) struct RedisCodec {
 
 /// What the input begins with.
 #[derive(Debug)]
-enum State {
+enum RedisState {
     /// The head of an array.
     Array,
     /// A command that is written as a line. Its first `scanned` bytes contain no newline.
@@ -71,7 +71,7 @@ enum State {
 
 impl Codec for RedisCodec {
     fn next(&mut self, input: &mut Input) -> Next {
-        if matches!(self.state, State::Array)
+        if matches!(self.state, RedisState::Array)
             && let Some((topic, attributes, value, length)) = self.commands.add_like_the_last(input.first_piece())
         {
             let content = Content::encoded(attributes, value);
@@ -84,7 +84,7 @@ impl Codec for RedisCodec {
                 Ok(Some(next)) => return next,
                 Ok(None) => {}
                 Err(error) => {
-                    self.state = State::Broken;
+                    self.state = RedisState::Broken;
                     return Next::Broken(error);
                 }
             }
@@ -132,7 +132,7 @@ impl Codec for RedisCodec {
         }
     }
 
-    fn set_limits(&mut self, limits: Limits) {
+    fn set_limits(&mut self, limits: RequestLimits) {
         self.commands.limits = limits;
     }
 
@@ -144,15 +144,15 @@ impl Codec for RedisCodec {
 
 impl RedisCodec {
     /// Creates the codec of a new connection, which has this number.
-    pub(crate) fn new(limits: Limits, connection: u64) -> RedisCodec {
-        RedisCodec { state: State::Array, commands: Commands::new(limits, connection), has_lines: false }
+    pub(crate) fn new(limits: RequestLimits, connection: u64) -> RedisCodec {
+        RedisCodec { state: RedisState::Array, commands: Commands::new(limits, connection), has_lines: false }
     }
 
     /// Reads the next part of the input. `None`: there is more to read.
     fn step(&mut self, input: &mut Input) -> Result<Option<Next>, RequestError> {
         const NEED_MORE: Result<Option<Next>, RequestError> = Ok(Some(Next::NeedMore));
         match self.state {
-            State::Array => {
+            RedisState::Array => {
                 if let Some(end) = self.whole_command(input.first_piece()) {
                     return Ok(self.commands.read(&input.take_joined(end)));
                 }
@@ -163,31 +163,31 @@ impl RedisCodec {
                         return Ok(None);
                     }
                     Some(first) if matches!(first, b'X' | b'x') || (self.has_lines && first.is_ascii_alphabetic()) => {
-                        (self.state, self.has_lines) = (State::Inline { scanned: 0 }, true);
+                        (self.state, self.has_lines) = (RedisState::Inline { scanned: 0 }, true);
                         return Ok(None);
                     }
                     _ => {}
                 }
                 let Some((count, head)) = head(input, 0, b'*')? else { return NEED_MORE };
-                self.state = State::Strings { count, left: count, end: head };
+                self.state = RedisState::Strings { count, left: count, end: head };
                 Ok(None)
             }
-            State::Inline { scanned } => match input.find(b'\n', scanned) {
+            RedisState::Inline { scanned } => match input.find(b'\n', scanned) {
                 Some(end) if end <= self.bytes_max(0) => {
-                    self.state = State::Array;
+                    self.state = RedisState::Array;
                     Ok(self.commands.read(&inline::to_array(&input.take_joined(end + 1))?.into()))
                 }
                 None if input.len() <= self.bytes_max(0) => {
-                    self.state = State::Inline { scanned: input.len() };
+                    self.state = RedisState::Inline { scanned: input.len() };
                     NEED_MORE
                 }
                 _ => Err(RequestError::new(ErrorKind::RedisErr, "Protocol error: too big inline request")),
             },
-            State::Strings { left: 0, end, .. } => {
-                self.state = State::Array;
+            RedisState::Strings { left: 0, end, .. } => {
+                self.state = RedisState::Array;
                 Ok(self.commands.read(&input.take_joined(end)))
             }
-            State::Strings { count, left, end } => {
+            RedisState::Strings { count, left, end } => {
                 let Some((bytes, head)) = head(input, end, b'$')? else { return NEED_MORE };
                 let end = end + head + bytes + 2;
                 // The name decides, so a first string that may be one is waited for.
@@ -197,7 +197,7 @@ impl RedisCodec {
                     if !is_list || count > LIST_STRINGS_MAX || end > LIST_BYTES_MAX {
                         self.commands.multi.fail();
                         let error = if is_list { list_too_large() } else { self.too_large() };
-                        self.state = State::Refused { bytes: end, strings: left - 1 };
+                        self.state = RedisState::Refused { bytes: end, strings: left - 1 };
                         return Ok((!begins_with(input, &[QUIET])).then_some(Next::Refused(error)));
                     }
                 }
@@ -209,24 +209,24 @@ impl RedisCodec {
                 if line_break != *b"\r\n" {
                     return Err(unexpected("a line break after the string", &line_break));
                 }
-                self.state = State::Strings { count, left: left - 1, end };
+                self.state = RedisState::Strings { count, left: left - 1, end };
                 Ok(None)
             }
-            State::Refused { bytes: 0, strings: 0 } => {
-                self.state = State::Array;
+            RedisState::Refused { bytes: 0, strings: 0 } => {
+                self.state = RedisState::Array;
                 Ok(None)
             }
-            State::Refused { bytes: 0, strings } => {
+            RedisState::Refused { bytes: 0, strings } => {
                 let Some((bytes, head)) = head(input, 0, b'$')? else { return NEED_MORE };
-                self.state = State::Refused { bytes: head + bytes + 2, strings: strings - 1 };
+                self.state = RedisState::Refused { bytes: head + bytes + 2, strings: strings - 1 };
                 Ok(None)
             }
-            State::Refused { bytes, strings } => {
+            RedisState::Refused { bytes, strings } => {
                 let bytes = bytes - input.skip(bytes);
-                self.state = State::Refused { bytes, strings };
+                self.state = RedisState::Refused { bytes, strings };
                 if bytes > 0 { NEED_MORE } else { Ok(None) }
             }
-            State::Broken => {
+            RedisState::Broken => {
                 input.skip(usize::MAX);
                 NEED_MORE
             }
@@ -255,7 +255,7 @@ impl RedisCodec {
     }
 
     fn too_large(&self) -> RequestError {
-        let Limits { payload_bytes_max, batch_bytes_max, batch_messages_max, .. } = self.commands.limits;
+        let RequestLimits { payload_bytes_max, batch_bytes_max, batch_messages_max, .. } = self.commands.limits;
         let sentence = format!(
             "the command is too large; a message may have {payload_bytes_max} bytes (--max-payload), and a batch \
              {batch_bytes_max} (--max-publish-batch) and {batch_messages_max} messages (--queue-messages)"

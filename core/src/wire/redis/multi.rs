@@ -10,7 +10,7 @@ use super::streams::{Setup, Trim, in_form, script_in};
 use crate::api::{Reply, Request, Transaction};
 use crate::error::{Code, RequestError};
 use crate::scripts::script::ScriptOrder;
-use crate::wire::Limits;
+use crate::wire::RequestLimits;
 use crate::wire::line::quoted;
 use alloc::boxed::Box;
 use alloc::format;
@@ -31,7 +31,7 @@ pub(super) enum Multi {
 }
 
 /// What a command means for the queue.
-pub(super) enum Step {
+pub(super) enum MultiStep {
     /// It is read as outside a transaction.
     Run,
     /// Check it, and give it to [`Multi::queue`].
@@ -44,25 +44,25 @@ pub(super) enum Step {
 
 impl Multi {
     /// Takes the name of the next command. Errors have the words of Redis, because clients look at them.
-    pub(super) fn step(&mut self, name: &[u8], mut arguments: Strings<'_>) -> Step {
+    pub(super) fn step(&mut self, name: &[u8], mut arguments: Strings<'_>) -> MultiStep {
         let is = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
-        let error = |code, sentence: &str| Step::Done(Ok(answer(|out| out.error(code, sentence))));
-        let ok = || Step::Done(Ok(answer(|out| out.simple("OK"))));
+        let error = |code, sentence: &str| MultiStep::Done(Ok(answer(|out| out.error(code, sentence))));
+        let ok = || MultiStep::Done(Ok(answer(|out| out.simple("OK"))));
         let Some(verb) = ["multi", "exec", "discard"].into_iter().find(|verb| is(verb)) else {
             return if !self.is_open() {
-                Step::Run
+                MultiStep::Run
             } else if is("RESET") || (is("QUIT") && arguments.next().is_none()) {
                 *self = Multi::Closed;
-                Step::Run
+                MultiStep::Run
             } else if is("XADD") || is("XACK") {
-                Step::Queue
+                MultiStep::Queue
             } else {
                 self.fail();
                 let sentence = format!(
                     "{} is not supported after MULTI: use XADD and XACK, or a pipeline without a transaction",
                     quoted(name)
                 );
-                Step::Done(Err(RequestError::new(Code::BadRequest, sentence)))
+                MultiStep::Done(Err(RequestError::new(Code::BadRequest, sentence)))
             };
         };
         if arguments.next().is_some() {
@@ -87,7 +87,7 @@ impl Multi {
             Multi::Failed => error("EXECABORT", "Transaction discarded because of previous errors."),
             Multi::Open { commands, ends } => {
                 let (commands, begins) = (Bytes::from(commands), [0].into_iter().chain(ends.iter().copied()));
-                Step::Execute(begins.zip(&ends).map(|(begin, end)| commands.slice(begin..*end)).collect())
+                MultiStep::Execute(begins.zip(&ends).map(|(begin, end)| commands.slice(begin..*end)).collect())
             }
         }
     }
@@ -97,7 +97,7 @@ impl Multi {
         &mut self,
         command: &[u8],
         checked: Result<(), RequestError>,
-        limits: &Limits,
+        limits: &RequestLimits,
     ) -> Result<ParsedCommand, RequestError> {
         let kept = checked.and_then(|()| {
             if let Multi::Open { commands, ends } = self {

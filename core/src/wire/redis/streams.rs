@@ -36,7 +36,7 @@ use crate::wire::Form;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
-use words::{Key, Words};
+use words::{StreamKey, StreamWords};
 
 /// What a command needs to know of its connection.
 #[derive(Clone, Copy)]
@@ -47,7 +47,7 @@ pub(super) struct Setup {
 }
 
 type Parsed = Result<ParsedCommand, RequestError>;
-type Parse = fn(Setup, &mut Words<'_>) -> Parsed;
+type Parse = fn(Setup, &mut StreamWords<'_>) -> Parsed;
 
 /// All commands but XADD, with the fewest arguments that each takes.
 static COMMANDS: [(&str, usize, Parse); 19] = [
@@ -81,7 +81,7 @@ static COMMANDS: [(&str, usize, Parse); 19] = [
 /// Reads a command for streams. `None`: it is none.
 pub(super) fn read(setup: Setup, name: &[u8], strings: Strings<'_>) -> Option<Parsed> {
     let (name, fewest, parse) = COMMANDS.iter().find(|(known, ..)| name.eq_ignore_ascii_case(known.as_bytes()))?;
-    let mut words = Words::new(name, strings);
+    let mut words = StreamWords::new(name, strings);
     Some(
         words
             .at_least(*fewest)
@@ -158,7 +158,7 @@ pub(super) fn script_in(
 
 impl RunningCommand {
     /// `None`: there is no such stream.
-    async fn extent(&self, key: &Key) -> Result<Option<LogOffsets>, RequestError> {
+    async fn extent(&self, key: &StreamKey) -> Result<Option<LogOffsets>, RequestError> {
         let count = command::CountContents { topic: key.topic.clone(), with_queues: false };
         let contents = unless(Code::NoTopic, self.client.call(count).await)?;
         Ok(contents.map(|contents| contents.extent))

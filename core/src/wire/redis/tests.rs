@@ -14,8 +14,8 @@ use bytes::Bytes;
 use proptest::collection::vec as any_vec;
 use proptest::prelude::*;
 
-const LIMITS: Limits =
-    Limits { payload_bytes_max: 100, batch_bytes_max: 200, batch_messages_max: 5, lease_ms_max: 60_000 };
+const LIMITS: RequestLimits =
+    RequestLimits { payload_bytes_max: 100, batch_bytes_max: 200, batch_messages_max: 5, lease_ms_max: 60_000 };
 
 fn command(strings: &[&[u8]]) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", strings.len()).into_bytes();

@@ -7,7 +7,7 @@ use crate::format::frame;
 use crate::format::frame::{Decoded, Kind, Salt};
 use crate::format::message::Batch;
 use crate::wire::line::{LINE_BYTES_BESIDE_PAYLOAD, LineCodec};
-use crate::wire::{Limits, Next};
+use crate::wire::{Next, RequestLimits};
 use alloc::vec;
 use alloc::vec::Vec;
 
@@ -89,7 +89,7 @@ fn fuzz_protocol() {
 
 /// Decodes a stream that is cut into pieces of these lengths, and checks what it finds.
 fn decode(stream: &[u8], lengths: &[usize]) -> Vec<Next> {
-    let mut codec = LineCodec::new(Limits {
+    let mut codec = LineCodec::new(RequestLimits {
         payload_bytes_max: PAYLOAD_BYTES_MAX,
         batch_bytes_max: BATCH_BYTES_MAX,
         batch_messages_max: BATCH_MESSAGES_MAX,

@@ -4,12 +4,12 @@
 use super::{decoding, seeded};
 use crate::api::{Content, QueueCommand, Request};
 use crate::wire::redis::RedisCodec;
-use crate::wire::{Codec, Form, Limits, Next};
+use crate::wire::{Codec, Form, Next, RequestLimits};
 use alloc::format;
 use alloc::vec::Vec;
 
-const LIMITS: Limits =
-    Limits { payload_bytes_max: 24, batch_bytes_max: 60, batch_messages_max: 4, lease_ms_max: 60_000 };
+const LIMITS: RequestLimits =
+    RequestLimits { payload_bytes_max: 24, batch_bytes_max: 60, batch_messages_max: 4, lease_ms_max: 60_000 };
 /// The most bytes of a command that has not arrived completely: a batch, and 16 bytes for each of 4104 strings.
 const KEPT_MAX: usize = 70 << 10;
 

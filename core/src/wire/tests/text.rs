@@ -5,14 +5,15 @@ use crate::format::percent;
 use crate::metric::Measured;
 use crate::wire::line::LineCodec;
 use crate::wire::redis::RedisCodec;
-use crate::wire::{Codec, Limits, Next};
+use crate::wire::{Codec, Next, RequestLimits};
 use alloc::string::String;
 use alloc::vec::Vec;
 use alloc::{format, vec};
 use bytes::Bytes;
 use proptest::prelude::*;
 
-const LIMITS: Limits = Limits { payload_bytes_max: 99, batch_bytes_max: 99, batch_messages_max: 9, lease_ms_max: 99 };
+const LIMITS: RequestLimits =
+    RequestLimits { payload_bytes_max: 99, batch_bytes_max: 99, batch_messages_max: 9, lease_ms_max: 99 };
 
 fn decode(text: &str) -> Next {
     let mut input = Input::default();

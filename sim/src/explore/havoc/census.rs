@@ -5,7 +5,7 @@ use crate::disk::{SimDisk, Tree};
 use crate::history::log::Log;
 use crate::machine::Machine;
 use crate::stored::messages_in;
-use plimsoll_core::format::commit_record::{self, Entry};
+use plimsoll_core::format::commit_record::{self, CommitEntry};
 use plimsoll_core::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
 use plimsoll_core::format::layout;
 use plimsoll_core::format::topic_file::TopicToml;
@@ -61,7 +61,7 @@ impl Census {
         for Record { content, .. } in records.iter().filter(|record| record.log == layout::COMMIT_LOG) {
             let payload = [&[0; frame::PREFIX_BYTES][..], content].concat();
             for entry in frame::interpret(0, &payload).and_then(|it| commit_record::parse(&it)).unwrap_or_default() {
-                let Entry::Frames { log, bytes } = entry else { continue };
+                let CommitEntry::Frames { log, bytes } = entry else { continue };
                 let Some((log, _)) = self.0.iter().find(|(_, ids)| ids.contains(&log)) else { continue };
                 carried.extend(commit_record::frames(bytes).flat_map(|frame| records_in(log, &frame)));
             }

@@ -17,7 +17,7 @@ use crate::log::admit::JournalAppend;
 use crate::log::commit::PendingReply;
 use crate::log::rules::Rules;
 use crate::log::{Driver, LogHandle};
-use crate::operation::{Outcome, Output, WakeCondition};
+use crate::operation::{HandlerOutcome, Output, WakeCondition};
 use crate::units::Offset;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -212,14 +212,14 @@ impl Journal {
 
     /// Writes the waiting records. If some are left, returns the wait for an operation that would add more: they could
     /// pile up in memory.
-    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, leases: &LeaseTable) -> Option<Outcome> {
+    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, leases: &LeaseTable) -> Option<HandlerOutcome> {
         self.flush(cx, leases);
         (self.is_behind() && self.log().has_space()).then(|| self.wait_for_room(cx))
     }
 
-    pub(super) fn wait_for_room(&self, cx: &mut Context) -> Outcome {
+    pub(super) fn wait_for_room(&self, cx: &mut Context) -> HandlerOutcome {
         cx.pump_soon(self.log().key());
-        Outcome::wait([WakeCondition::Room(self.log().key())])
+        HandlerOutcome::wait([WakeCondition::Room(self.log().key())])
     }
 
     /// Writes a record that has not taken effect yet, unless others have to be written first.

@@ -23,7 +23,7 @@ use crate::budget::memory::MemoryCategory;
 use crate::budget::meter;
 use crate::context::Context;
 use crate::context::notice::Notice;
-use crate::format::backlog::Entry;
+use crate::format::backlog::BacklogEntry;
 use crate::format::cancellations::{self, Cancellations};
 use crate::format::features::FrameFeatures;
 use crate::format::journal::{
@@ -34,7 +34,7 @@ use crate::format::kept_lease::KeptLease;
 use crate::format::queue_state::{Extension, QueueState, encode_cancellations};
 use crate::log::admit::JournalAppend;
 use crate::log::{Driver, LogHandle};
-use crate::operation::Outcome;
+use crate::operation::HandlerOutcome;
 use crate::partition::topic::PartitionState;
 use crate::units::{Instant, Offset};
 use alloc::format;
@@ -111,12 +111,12 @@ impl Ledger {
 
     /// See [`Journal::flush_or_wait`].
     #[inline]
-    pub(super) fn flush_or_wait(&mut self, cx: &mut Context) -> Option<Outcome> {
+    pub(super) fn flush_or_wait(&mut self, cx: &mut Context) -> Option<HandlerOutcome> {
         self.journal.flush_or_wait(cx, &self.leases)
     }
 
     /// The outcome of an operation whose record has got [`JournalAppend::Later`].
-    pub(super) fn wait_for_room(&self, cx: &mut Context) -> Outcome {
+    pub(super) fn wait_for_room(&self, cx: &mut Context) -> HandlerOutcome {
         self.journal.wait_for_room(cx)
     }
 
@@ -157,7 +157,7 @@ impl Ledger {
     // ---- the backlog ----
 
     /// Puts messages into the backlog: the next ones, or pending ones that were never delivered.
-    pub(super) fn defer(&mut self, cx: &mut Context, entries: &[Entry]) -> JournalAppend {
+    pub(super) fn defer(&mut self, cx: &mut Context, entries: &[BacklogEntry]) -> JournalAppend {
         let record = Extension::Notes { page: 0..0, entries: entries.into(), errors: Vec::new() };
         let appended = self.flush_and_append(cx, &record.encode());
         if let JournalAppend::At(_) = appended {

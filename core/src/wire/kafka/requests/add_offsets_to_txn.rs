@@ -31,7 +31,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn add(exchange: &Exchange, request: &AddOffsetsToTxnRequest) -> Outcome {
+async fn add(exchange: &Exchange, request: &AddOffsetsToTxnRequest) -> KafkaResult {
     let id = authorized_id(exchange, &request.transactional_id).await?;
     if exchange.connection.borrow().may_be_librdkafka {
         exchange.connection.borrow_mut().suspect = Some(SuspectedProducer::Named(id.clone()));

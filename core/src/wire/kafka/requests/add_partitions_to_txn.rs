@@ -68,7 +68,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// For each partition that it checks, `refusals` gets the code with which that one was refused.
-async fn add(exchange: &Exchange, request: &AddPartitionsToTxnRequest, refusals: &mut Vec<Option<i16>>) -> Outcome {
+async fn add(exchange: &Exchange, request: &AddPartitionsToTxnRequest, refusals: &mut Vec<Option<i16>>) -> KafkaResult {
     let id = authorized_id(exchange, &request.v3_and_below_transactional_id).await?;
     let mut places = OrderedSet::new();
     for TopicRequest { name, partitions } in &request.v3_and_below_topics {
@@ -88,7 +88,7 @@ async fn add(exchange: &Exchange, request: &AddPartitionsToTxnRequest, refusals:
 }
 
 /// The escaped name and the state of a topic that exists, and to which the client may publish.
-async fn writable_topic(exchange: &Exchange, name: &str) -> Outcome<(Arc<str>, TopicView)> {
+async fn writable_topic(exchange: &Exchange, name: &str) -> KafkaResult<(Arc<str>, TopicView)> {
     exchange.next_entry().await;
     if name == layout::KAFKA_COMMITS {
         return Err(Failure::new(TOPIC_AUTHORIZATION_FAILED, ""));

@@ -1,7 +1,7 @@
 //! AlterConfigs replaces the configs of topics and groups: those that it leaves out get their defaults.
 
 use super::changes;
-use crate::wire::kafka::configs::{Alteration, ResourceChange};
+use crate::wire::kafka::configs::{ConfigAlteration, ResourceChange};
 use crate::wire::kafka::prelude::*;
 use crate::wire::kafka::{configs, duplicates};
 
@@ -56,7 +56,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         exchange.next_entry().await;
         let mut alterations = Vec::new();
         for config in configs {
-            alterations.push(Alteration { name: config.name, operation: configs::SET, value: config.value });
+            alterations.push(ConfigAlteration { name: config.name, operation: configs::SET, value: config.value });
         }
         let change =
             ResourceChange { resource_type, name: &resource_name, occurrence, alterations, replaces_all: true };

@@ -60,7 +60,7 @@ response! {
 struct TopicReset {
     topic_id: u128,
     /// Each with its new offset.
-    partitions: Vec<Outcome<(TopicPartition, u64)>>,
+    partitions: Vec<KafkaResult<(TopicPartition, u64)>>,
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
@@ -87,7 +87,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn reset_all(exchange: &mut Exchange, request: &AlterShareGroupOffsetsRequest) -> Outcome<Vec<TopicReset>> {
+async fn reset_all(exchange: &mut Exchange, request: &AlterShareGroupOffsetsRequest) -> KafkaResult<Vec<TopicReset>> {
     let group = &request.group_id;
     share_queues::queue_name(group)?;
     share_queues::check_idle(exchange, group, true).await?;
@@ -103,7 +103,7 @@ async fn reset_all(exchange: &mut Exchange, request: &AlterShareGroupOffsetsRequ
         let name_or_message = found.as_ref().map_or_else(|failure| failure.message.len(), |(name, _)| name.len());
         exchange.kept_bytes += size_of::<TopicReset>() + size_of_val(&partitions[..]) + name_or_message;
         let topic_id = found.as_ref().map_or(0, |(_, view)| view.id);
-        if let (Ok((name, view)), true) = (found, partitions.iter().any(Outcome::is_ok)) {
+        if let (Ok((name, view)), true) = (found, partitions.iter().any(KafkaResult::is_ok)) {
             topics.insert(topic_id, SubscribedTopic { name, partitions: view.partitions });
         }
         resets.push(TopicReset { topic_id, partitions });
@@ -124,7 +124,13 @@ async fn reset_all(exchange: &mut Exchange, request: &AlterShareGroupOffsetsRequ
     Ok(resets)
 }
 
-async fn reset(exchange: &Exchange, group: &str, place: TopicPartition, offset: u64, validate_only: bool) -> Outcome {
+async fn reset(
+    exchange: &Exchange,
+    group: &str,
+    place: TopicPartition,
+    offset: u64,
+    validate_only: bool,
+) -> KafkaResult {
     let command = command::ResetQueue { group: group.into(), place, offset, validate_only };
     while let Some(features) = group_command(exchange, command.clone()).await? {
         exchange.command(command::EnableFeatures { features }).await?;

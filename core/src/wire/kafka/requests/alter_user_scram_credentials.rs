@@ -46,14 +46,14 @@ response! {
 
 /// The entries of a request for one user.
 #[derive(Default)]
-struct Alterations<'a> {
+struct UserAlterations<'a> {
     deletions: Vec<&'a Deletion>,
     upsertions: Vec<&'a Upsertion>,
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let AlterUserScramCredentialsRequest { deletions, upsertions } = exchange.request.read()?;
-    let mut by_user: OrderedMap<&str, Alterations<'_>> = OrderedMap::new();
+    let mut by_user: OrderedMap<&str, UserAlterations<'_>> = OrderedMap::new();
     exchange.kept_bytes += 2 * exchange.request.memory();
     for deletion in &deletions {
         exchange.next_entry().await;
@@ -81,9 +81,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 /// Returns the outcome for each user.
 async fn alter(
     exchange: &Exchange,
-    by_user: &OrderedMap<&str, Alterations<'_>>,
+    by_user: &OrderedMap<&str, UserAlterations<'_>>,
     count: usize,
-) -> Outcome<Vec<Outcome>> {
+) -> KafkaResult<Vec<KafkaResult>> {
     authorize(exchange, count).await?;
     let registry = list(exchange, Purpose::Change).await?;
     let (mut outcomes, mut changes) = (Vec::new(), Vec::new());
@@ -101,8 +101,8 @@ async fn changes_for(
     exchange: &Exchange,
     registry: &UserRegistry,
     user: &str,
-    Alterations { deletions, upsertions }: &Alterations<'_>,
-) -> Outcome<Vec<AccessChange>> {
+    UserAlterations { deletions, upsertions }: &UserAlterations<'_>,
+) -> KafkaResult<Vec<AccessChange>> {
     let unacceptable = |reason: &str| Failure::new(UNACCEPTABLE_CREDENTIAL, reason);
     user_of(&format!("User:{user}")).map_err(unacceptable)?;
     if deletions.len() + upsertions.len() > 1 {

@@ -5,7 +5,7 @@
 //! clients repeat, in place of each outcome that can mean that the entry is done.
 
 use crate::api::change::{NOT_REPLICATED, UnreplicatedReply};
-use crate::wire::kafka::encode::Replacement;
+use crate::wire::kafka::encode::ErrorReplacement;
 use crate::wire::kafka::prelude::*;
 
 /// Success, and what a request gets that is repeated after it has taken effect.
@@ -37,7 +37,7 @@ pub(super) fn unless_validating(exchange: &mut Exchange, validate_only: bool) {
 
 async fn run(exchange: &mut Exchange, code: i16, handle: impl AsyncFnOnce(&mut Exchange) -> Option<()>) -> Option<()> {
     if exchange.client.holds_changes() {
-        exchange.response.begin_twin(Replacement::new(&MAY_MEAN_DONE, code, NOT_REPLICATED));
+        exchange.response.begin_twin(ErrorReplacement::new(&MAY_MEAN_DONE, code, NOT_REPLICATED));
     }
     handle(exchange).await?;
     if let Some(mut response) = exchange.response.take_twin().filter(|_| !exchange.drops_response.get()) {

@@ -39,7 +39,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 impl ConsumerGroupHeartbeatRequest {
-    fn check(&self, version: i16) -> Outcome {
+    fn check(&self, version: i16) -> KafkaResult {
         let gets_id = version == 0 && self.member_epoch == MemberHeartbeat::JOIN && self.member_id.is_empty();
         if !gets_id {
             check_id("the member id", &self.member_id)?;
@@ -58,7 +58,7 @@ impl ConsumerGroupHeartbeatRequest {
         Err(Failure::new(INVALID_REQUEST, problem))
     }
 
-    fn into_heartbeat(self) -> Outcome<MemberHeartbeat> {
+    fn into_heartbeat(self) -> KafkaResult<MemberHeartbeat> {
         let unknown = || Failure::new(UNSUPPORTED_ASSIGNOR, "group.remote.assignor must be uniform or range");
         Ok(MemberHeartbeat {
             group_type: GroupType::Consumer,

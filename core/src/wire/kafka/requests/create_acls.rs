@@ -60,7 +60,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn check(exchange: &Exchange, creation: &Creation) -> Outcome<Acl> {
+async fn check(exchange: &Exchange, creation: &Creation) -> KafkaResult<Acl> {
     exchange.next_entry().await;
     let acl = parse(creation).map_err(|reason| Failure::new(INVALID_REQUEST, reason))?;
     acl.check().map_err(|reason| Failure::new(INVALID_REQUEST, reason))?;

@@ -72,7 +72,7 @@ async fn grow(
     topic: &TopicRequest,
     occurrence: Occurrence,
     dry_run: &mut Option<DryRun>,
-) -> Outcome {
+) -> KafkaResult {
     occurrence.check("topic")?;
     exchange.authorize(Right::Manage, &topic.name).await?;
     let (escaped, view) = exchange.topic(&topic.name).await?;

@@ -5,7 +5,7 @@ use super::changes;
 use crate::access::Right;
 use crate::acl::{AclOperation, Resource};
 use crate::api::{DryRun, TopicConfigs, command};
-use crate::kafka_configs::{ConfigChange, DescribedConfig, Edit};
+use crate::kafka_configs::{ConfigChange, ConfigEdit, DescribedConfig};
 use crate::wire::kafka::authorized::check_acl;
 use crate::wire::kafka::configs;
 use crate::wire::kafka::duplicates::{self, Occurrence};
@@ -142,14 +142,14 @@ struct Created {
 }
 
 /// An entry that has passed the checks of the request.
-struct Plan {
+struct CheckedTopic {
     escaped: Arc<str>,
     count: Option<u32>,
     change: ConfigChange,
 }
 
 /// `begins`: its creation begins now, beside those of earlier entries.
-async fn plan(exchange: &Exchange, new: &NewTopic, occurrence: Occurrence, begins: bool) -> Outcome<Plan> {
+async fn plan(exchange: &Exchange, new: &NewTopic, occurrence: Occurrence, begins: bool) -> KafkaResult<CheckedTopic> {
     occurrence.check("topic")?;
     exchange.authorize(Right::Manage, &new.name).await?;
     let escaped = new_topic(&new.name)?;
@@ -163,16 +163,21 @@ async fn plan(exchange: &Exchange, new: &NewTopic, occurrence: Occurrence, begin
     for config in &new.configs {
         exchange.next_entry().await;
         let value = config.value.clone().ok_or_else(|| Failure::of_config(configs::needs_value(&config.name)))?;
-        change.add(&config.name, Edit::Set(value)).map_err(Failure::of_config)?;
+        change.add(&config.name, ConfigEdit::Set(value)).map_err(Failure::of_config)?;
     }
     if begins {
         exchange.command(command::BeginCreation { topic: escaped.clone(), count, change: change.clone() }).await?;
     }
-    Ok(Plan { escaped, count, change })
+    Ok(CheckedTopic { escaped, count, change })
 }
 
-async fn create(exchange: &Exchange, new: &NewTopic, plan: Plan, dry_run: Option<DryRun>) -> Outcome<Created> {
-    let Plan { escaped, count, change } = plan;
+async fn create(
+    exchange: &Exchange,
+    new: &NewTopic,
+    plan: CheckedTopic,
+    dry_run: Option<DryRun>,
+) -> KafkaResult<Created> {
+    let CheckedTopic { escaped, count, change } = plan;
     match exchange.command(command::CreateWithConfigs { topic: escaped, count, change, dry_run }).await {
         // Another client was faster.
         Err(failure) if failure.code == POLICY_VIOLATION && exchange.topic(&new.name).await.is_ok() => Err(exists(new)),
@@ -192,7 +197,7 @@ fn exists(new: &NewTopic) -> Failure {
 }
 
 /// `None`: the default. An assignment may name any brokers, such as those of the cluster that the topic comes from.
-fn partition_count(new: &NewTopic) -> Outcome<Option<u32>> {
+fn partition_count(new: &NewTopic) -> KafkaResult<Option<u32>> {
     if new.replication_factor == 0 || new.replication_factor < -1 {
         return Err(Failure::new(INVALID_REPLICATION_FACTOR, "the replication factor must be at least 1"));
     }

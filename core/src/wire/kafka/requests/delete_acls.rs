@@ -70,7 +70,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Returns what each filter has matched.
-async fn delete(exchange: &mut Exchange, filters: &[AclFilter]) -> Outcome<Vec<Outcome<Vec<Acl>>>> {
+async fn delete(exchange: &mut Exchange, filters: &[AclFilter]) -> KafkaResult<Vec<KafkaResult<Vec<Acl>>>> {
     authorize(exchange, filters.len()).await?;
     let acls = list_acls(exchange, Purpose::Change).await?;
     let (mut results, mut changes) = (Vec::new(), Vec::new());

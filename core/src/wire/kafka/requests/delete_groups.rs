@@ -45,7 +45,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn delete(exchange: &Exchange, group: &str) -> Outcome {
+async fn delete(exchange: &Exchange, group: &str) -> KafkaResult {
     let described = group_command(exchange, command::DescribeGroup { group: group.into() }).await;
     if !described.is_ok_and(|view| view.group_type == GroupType::Share) {
         return forget(exchange, group, None).await.map(drop);

@@ -71,7 +71,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn purge(exchange: &Exchange, place: Outcome<TopicPartition>, offset: i64) -> Outcome<u64> {
+async fn purge(exchange: &Exchange, place: KafkaResult<TopicPartition>, offset: i64) -> KafkaResult<u64> {
     let command = command::DeleteRecords { place: place?, before: (offset != -1).then_some(offset as u64) };
     exchange.command(command).await
 }

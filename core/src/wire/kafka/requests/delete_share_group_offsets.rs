@@ -66,7 +66,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Returns the id of the topic.
-async fn delete(exchange: &Exchange, group: &str, topic: &str) -> Outcome<u128> {
+async fn delete(exchange: &Exchange, group: &str, topic: &str) -> KafkaResult<u128> {
     let (topic, view) = exchange.topic(topic).await.map_err(Failure::at_coordinator)?;
     if !record_of(exchange, group).await?.queues.contains_key(&view.id) {
         return Err(Failure::new(UNKNOWN_TOPIC_OR_PARTITION, "the share group has no offsets in this topic"));

@@ -74,7 +74,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn delete(exchange: &Exchange, name: &str, is_named: bool, occurrence: Occurrence) -> Outcome {
+async fn delete(exchange: &Exchange, name: &str, is_named: bool, occurrence: Occurrence) -> KafkaResult {
     occurrence.check("topic")?;
     // Delete implies it, but an ACL can still deny it. Kafka asks for it only if the request has the name.
     if is_named {

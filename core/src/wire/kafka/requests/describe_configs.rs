@@ -106,7 +106,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             resource_name: &resource_name,
             configs: Streamed::new(described.as_ref().map_or(0, Vec::len)),
         });
-        for Entry { name, config_type, values } in described.unwrap_or_default() {
+        for ResourceConfig { name, config_type, values } in described.unwrap_or_default() {
             let mut synonyms = Vec::new();
             for (value, origin) in &values {
                 let is_set_for_group = resource_type == configs::GROUP && *origin == Origin::Topic;
@@ -128,15 +128,19 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// A config of any resource.
-struct Entry {
+struct ResourceConfig {
     name: &'static str,
     config_type: i8,
     /// See [`DescribedConfig::values`].
     values: Vec<(String, Origin)>,
 }
 
-fn of_topic(config: DescribedConfig) -> Entry {
-    Entry { name: config.definition.name, config_type: type_of(config.definition.values), values: config.values }
+fn of_topic(config: DescribedConfig) -> ResourceConfig {
+    ResourceConfig {
+        name: config.definition.name,
+        config_type: type_of(config.definition.values),
+        values: config.values,
+    }
 }
 
 fn type_of(values: ConfigValues) -> i8 {
@@ -150,7 +154,7 @@ fn type_of(values: ConfigValues) -> i8 {
     }
 }
 
-fn of_group(mut own_values: OrderedMap<String, String>) -> Vec<Entry> {
+fn of_group(mut own_values: OrderedMap<String, String>) -> Vec<ResourceConfig> {
     let mut entries = Vec::new();
     for config in GroupConfig::ALL {
         let config_type = match config.values {
@@ -160,11 +164,11 @@ fn of_group(mut own_values: OrderedMap<String, String>) -> Vec<Entry> {
         };
         let mut values = Vec::from_iter(own_values.remove(config.name).map(|value| (value, Origin::Topic)));
         values.push((config.default.into(), Origin::Default));
-        entries.push(Entry { name: config.name, config_type, values });
+        entries.push(ResourceConfig { name: config.name, config_type, values });
     }
     entries
 }
 
-fn of_broker(BrokerConfig { name, values, value, origin }: BrokerConfig) -> Entry {
-    Entry { name, config_type: type_of(values), values: Vec::from([(value, origin)]) }
+fn of_broker(BrokerConfig { name, values, value, origin }: BrokerConfig) -> ResourceConfig {
+    ResourceConfig { name, config_type: type_of(values), values: Vec::from([(value, origin)]) }
 }

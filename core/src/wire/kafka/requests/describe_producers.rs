@@ -73,12 +73,12 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn producers_in(exchange: &Exchange, place: Outcome<TopicPartition>) -> Outcome<Vec<ProducerView>> {
+async fn producers_in(exchange: &Exchange, place: KafkaResult<TopicPartition>) -> KafkaResult<Vec<ProducerView>> {
     exchange.command(command::ListProducers { place: place? }).await
 }
 
 /// Returns the number of producers.
-fn write_partition(exchange: &mut Exchange, partition_index: i32, found: Outcome<Vec<ProducerView>>) -> usize {
+fn write_partition(exchange: &mut Exchange, partition_index: i32, found: KafkaResult<Vec<ProducerView>>) -> usize {
     let producers = found.as_deref().unwrap_or_default();
     exchange.response.write(&PartitionResponse {
         partition_index,

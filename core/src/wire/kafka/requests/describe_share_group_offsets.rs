@@ -97,7 +97,7 @@ async fn visible_topics(exchange: &Exchange, group: &str, record: &GroupRecord) 
 
 async fn write_topic(exchange: &mut Exchange, group: &str, record: &GroupRecord, topic: &TopicRequest) {
     let found = exchange.topic(&topic.topic_name).await.map_err(Failure::at_coordinator);
-    let queues: Outcome<Vec<Option<QueueProgress>>> = match &found {
+    let queues: KafkaResult<Vec<Option<QueueProgress>>> = match &found {
         Ok((name, view)) if record.queues.contains_key(&view.id) => progress(exchange, group, name).await,
         Err(failure) if failure.code != UNKNOWN_TOPIC_OR_PARTITION => Err(failure.clone()),
         _ => Ok(Vec::new()),

@@ -55,7 +55,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn describe(exchange: &Exchange, id: &str) -> Outcome<TransactionView> {
+async fn describe(exchange: &Exchange, id: &str) -> KafkaResult<TransactionView> {
     let command = command::DescribeTransaction { id: transactional_id(id)? };
     coordinate(exchange, command).await
 }

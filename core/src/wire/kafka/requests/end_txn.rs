@@ -31,7 +31,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn end(exchange: &Exchange, request: &EndTxnRequest) -> Outcome {
+async fn end(exchange: &Exchange, request: &EndTxnRequest) -> KafkaResult {
     let id = transactional_id(&request.transactional_id)?;
     let producer = ProducerEpoch { id: request.producer_id, epoch: request.producer_epoch };
     coordinate(exchange, command::End { id, producer, commits: request.committed }).await

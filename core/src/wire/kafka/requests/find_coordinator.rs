@@ -89,10 +89,10 @@ fn of_error(error: RequestError) -> Failure {
 
 async fn find<'a>(
     exchange: &Exchange,
-    cluster: &'a Outcome<Cluster>,
+    cluster: &'a KafkaResult<Cluster>,
     resource: Resource,
     key: &str,
-) -> Outcome<Endpoint<'a>> {
+) -> KafkaResult<Endpoint<'a>> {
     let cluster = cluster.as_ref().map_err(Failure::clone)?;
     check_acl(exchange, AclOperation::Describe, resource, key).await?;
     Ok(Endpoint::of(cluster))

@@ -1,7 +1,7 @@
 //! IncrementalAlterConfigs changes some configs of topics and groups, and keeps the others.
 
 use super::changes;
-use crate::wire::kafka::configs::{Alteration, ResourceChange};
+use crate::wire::kafka::configs::{ConfigAlteration, ResourceChange};
 use crate::wire::kafka::prelude::*;
 use crate::wire::kafka::{configs, duplicates};
 
@@ -58,7 +58,11 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         exchange.next_entry().await;
         let mut alterations = Vec::new();
         for config in configs {
-            alterations.push(Alteration { name: config.name, operation: config.config_operation, value: config.value });
+            alterations.push(ConfigAlteration {
+                name: config.name,
+                operation: config.config_operation,
+                value: config.value,
+            });
         }
         let change =
             ResourceChange { resource_type, name: &resource_name, occurrence, alterations, replaces_all: false };

@@ -42,7 +42,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn idempotent(exchange: &Exchange) -> Outcome<ProducerEpoch> {
+async fn idempotent(exchange: &Exchange) -> KafkaResult<ProducerEpoch> {
     let random = exchange.command(command::NewProducerId {}).await.map_err(|failure| match failure.code {
         TOPIC_AUTHORIZATION_FAILED => Failure { code: CLUSTER_AUTHORIZATION_FAILED, ..failure },
         _ => Failure { code: COORDINATOR_LOAD_IN_PROGRESS, ..failure },
@@ -50,7 +50,7 @@ async fn idempotent(exchange: &Exchange) -> Outcome<ProducerEpoch> {
     Ok(ProducerEpoch { id: (random >> (64 - PRODUCER_BITS)) as i64, epoch: 0 })
 }
 
-async fn transactional(exchange: &Exchange, id: &str, request: &InitProducerIdRequest) -> Outcome<ProducerEpoch> {
+async fn transactional(exchange: &Exchange, id: &str, request: &InitProducerIdRequest) -> KafkaResult<ProducerEpoch> {
     let id = authorized_id(exchange, id).await?;
     let current = match (request.producer_id, request.producer_epoch) {
         (-1, -1) => None,

@@ -97,7 +97,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<JoinResult> {
+async fn join(exchange: &Exchange, request: JoinGroupRequest) -> KafkaResult<JoinResult> {
     if request.group_id.is_empty() {
         return Err(Failure::new(INVALID_GROUP_ID, ""));
     }

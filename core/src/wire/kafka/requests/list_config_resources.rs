@@ -51,7 +51,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn list(exchange: &mut Exchange, types: &[i8]) -> Outcome<Vec<(i8, String)>> {
+async fn list(exchange: &mut Exchange, types: &[i8]) -> KafkaResult<Vec<(i8, String)>> {
     check_cluster(exchange, AclOperation::DescribeConfigs).await?;
     if !types.iter().all(|it| [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP].contains(it)) {
         return Err(Failure::new(UNSUPPORTED_VERSION, ""));

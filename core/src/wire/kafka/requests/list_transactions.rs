@@ -75,21 +75,21 @@ impl Filter {
     }
 }
 
-struct Entry {
+struct MatchingTransaction {
     id: Arc<str>,
     producer_id: i64,
     state: TransactionState,
 }
 
-async fn list(exchange: &mut Exchange, filter: &Filter) -> Outcome<Vec<Entry>> {
+async fn list(exchange: &mut Exchange, filter: &Filter) -> KafkaResult<Vec<MatchingTransaction>> {
     let only_open = filter.states.len() == 1 && filter.states.contains(state_name(TransactionState::Open));
     let (mut entries, mut after) = (Vec::new(), None);
     loop {
         let command = command::ListTransactions { only_open, with_blockers: false, after };
         let TransactionPage { page, next } = coordinate(exchange, command).await?;
         for view in page.into_iter().filter(|view| filter.accepts(view)) {
-            exchange.kept_bytes += 2 * size_of::<Entry>() + view.id.len();
-            entries.push(Entry { id: view.id, producer_id: view.producer.id, state: view.state });
+            exchange.kept_bytes += 2 * size_of::<MatchingTransaction>() + view.id.len();
+            entries.push(MatchingTransaction { id: view.id, producer_id: view.producer.id, state: view.state });
         }
         if next.is_none() {
             return Ok(entries);

@@ -12,7 +12,7 @@ use crate::wire::kafka::{authorized, dead_letters, forward};
 pub(super) const API: Api =
     Api { key: 3, versions: 0..=12, flexible_from: Some(9), handle: |exchange| Box::pin(handle(exchange)) };
 
-/// The memory for an entry of [`Topics`], beside its name.
+/// The memory for an entry of [`RequestedTopics`], beside its name.
 const TOPIC_BYTES: usize = 256;
 
 request! {
@@ -133,12 +133,12 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Each topic once: by its name and 0, or by an empty name and an id that no topic has.
-type Topics = OrderedMap<(String, u128), Outcome<TopicView>>;
+type RequestedTopics = OrderedMap<(String, u128), KafkaResult<TopicView>>;
 
-async fn find_all(exchange: &Exchange, wanted: Vec<TopicRequest>, creates: bool) -> Outcome<Topics> {
+async fn find_all(exchange: &Exchange, wanted: Vec<TopicRequest>, creates: bool) -> KafkaResult<RequestedTopics> {
     let has_ids = wanted.iter().any(|topic| topic.topic_id != 0);
     let by_id = if has_ids { exchange.topics_by_id().await? } else { OrderedMap::new() };
-    let mut topics = Topics::new();
+    let mut topics = RequestedTopics::new();
     for (id, name) in OrderedSet::from_iter(wanted.into_iter().map(|topic| (topic.topic_id, topic.name))) {
         exchange.next_entry().await;
         let name = by_id.get(&id).map_or(name, |escaped| names::unescape(escaped).into());
@@ -152,7 +152,7 @@ async fn find_all(exchange: &Exchange, wanted: Vec<TopicRequest>, creates: bool)
     Ok(topics)
 }
 
-async fn find_or_create(exchange: &Exchange, name: &str, creates: bool) -> Outcome<TopicView> {
+async fn find_or_create(exchange: &Exchange, name: &str, creates: bool) -> KafkaResult<TopicView> {
     dead_letters::complete(exchange, name).await;
     let found = match exchange.topic(name).await {
         // A client that knows only the standby would ask there for ever.

@@ -76,7 +76,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// For each partition, `refusals` gets the code with which that one was refused.
-async fn store(exchange: &Exchange, request: &OffsetCommitRequest, refusals: &mut Vec<Option<i16>>) -> Outcome {
+async fn store(exchange: &Exchange, request: &OffsetCommitRequest, refusals: &mut Vec<Option<i16>>) -> KafkaResult {
     check_acl(exchange, AclOperation::Read, Resource::Group, &request.group_id).await?;
     let mut commits = Vec::new();
     for topic in &request.topics {
@@ -101,7 +101,7 @@ async fn store(exchange: &Exchange, request: &OffsetCommitRequest, refusals: &mu
 }
 
 impl PartitionRequest {
-    fn commit(&self, place: TopicPartition) -> Outcome<Commit> {
+    fn commit(&self, place: TopicPartition) -> KafkaResult<Commit> {
         new_commit(place, self.committed_offset, self.committed_leader_epoch, &self.committed_metadata)
     }
 }

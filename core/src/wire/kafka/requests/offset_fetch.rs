@@ -128,7 +128,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Tools and classic members name no member.
-async fn committed_for(exchange: &Exchange, group: &str, member: String, epoch: i32) -> Outcome<CommittedOffsets> {
+async fn committed_for(exchange: &Exchange, group: &str, member: String, epoch: i32) -> KafkaResult<CommittedOffsets> {
     if !member.is_empty() || epoch >= 0 {
         let who = MemberIdentity { member, instance: None, generation: epoch };
         group_command(exchange, command::CheckMember { group: group.into(), who }).await?;

@@ -161,7 +161,7 @@ struct PartitionBatch {
     /// For an idempotent producer: the key in `Connection::refused`, and the sequence.
     order: Option<((TopicPartition, u64), u32)>,
     /// `None`: it has no result yet.
-    result: Option<Outcome<AppendResult>>,
+    result: Option<KafkaResult<AppendResult>>,
 }
 
 /// A topic to which the client may publish.
@@ -169,14 +169,14 @@ struct TargetTopic<'a> {
     level: Level,
     wants_safest: bool,
     /// Fails if the topic is not served.
-    rules: Outcome<ProduceRules>,
+    rules: KafkaResult<ProduceRules>,
     /// That of the request. Fails if the client may not use it.
-    transactional_id: Option<&'a Outcome<Arc<str>>>,
+    transactional_id: Option<&'a KafkaResult<Arc<str>>>,
 }
 
 impl TargetTopic<'_> {
     /// `None`: the batch is no part of a transaction.
-    fn transactional_id_for(&self, batch: &ProducedBatch<'_>) -> Outcome<Option<Arc<str>>> {
+    fn transactional_id_for(&self, batch: &ProducedBatch<'_>) -> KafkaResult<Option<Arc<str>>> {
         match self.transactional_id {
             _ if !batch.is_transactional() => Ok(None),
             Some(Ok(id)) => Ok(Some(id.clone())),
@@ -191,11 +191,11 @@ impl TargetTopic<'_> {
 
 async fn target<'a>(
     exchange: &Exchange,
-    escaped: &Outcome<Arc<str>>,
-    level: &Outcome<Level>,
+    escaped: &KafkaResult<Arc<str>>,
+    level: &KafkaResult<Level>,
     acks: i16,
-    transactional_id: Option<&'a Outcome<Arc<str>>>,
-) -> Outcome<TargetTopic<'a>> {
+    transactional_id: Option<&'a KafkaResult<Arc<str>>>,
+) -> KafkaResult<TargetTopic<'a>> {
     exchange.next_entry().await;
     let rules = exchange.command(command::GetProduceRules { topic: escaped.clone()? }).await;
     // If the client may use neither, Kafka names the id.
@@ -210,11 +210,11 @@ async fn target<'a>(
 async fn prepare(
     exchange: &Exchange,
     part: &mut PartitionBatch,
-    target: &Outcome<TargetTopic<'_>>,
-    place: Outcome<TopicPartition>,
+    target: &KafkaResult<TargetTopic<'_>>,
+    place: KafkaResult<TopicPartition>,
     bytes: &Bytes,
     deadline_ms: u64,
-) -> Outcome<command::Append> {
+) -> KafkaResult<command::Append> {
     if let (Ok(place), Some(id)) = (&place, id_in(bytes)) {
         let is_redirected = target.as_ref().is_err_and(|failure| failure.code == NOT_LEADER_OR_FOLLOWER);
         keep_order_of_redirected(exchange, place, id, is_redirected)?;
@@ -252,7 +252,7 @@ fn keep_order_of_redirected(
     place: &TopicPartition,
     (producer, sequence): (u64, u32),
     is_redirected: bool,
-) -> Outcome {
+) -> KafkaResult {
     let connection = &mut *exchange.connection.borrow_mut();
     if connection.redirected.is_empty() && !is_redirected {
         return Ok(());
@@ -276,7 +276,7 @@ async fn check(
     produced: &ProducedBatch<'_>,
     rules: &ProduceRules,
     message_bytes_max: u32,
-) -> Outcome<CheckedBatch> {
+) -> KafkaResult<CheckedBatch> {
     let features =
         if produced.is_transactional() { FrameFeatures::KAFKA_TRANSACTIONS } else { FrameFeatures::RECORD_BATCHES };
     let client = &exchange.client;
@@ -296,7 +296,7 @@ async fn check(
     }
 }
 
-fn result_of_append(reply: Result<Reply, RequestError>) -> Outcome<AppendResult> {
+fn result_of_append(reply: Result<Reply, RequestError>) -> KafkaResult<AppendResult> {
     // A transaction's batch needs the coordinator, but not all producers try again after a coordinator's errors.
     let for_producer = |failure: Failure| match failure.code {
         COORDINATOR_LOAD_IN_PROGRESS | COORDINATOR_NOT_AVAILABLE => {
@@ -307,7 +307,7 @@ fn result_of_append(reply: Result<Reply, RequestError>) -> Outcome<AppendResult>
     Ok(<command::Append as Command>::output(checked(reply, Failure::of_topic).map_err(for_producer)?))
 }
 
-fn finish(exchange: &mut Exchange, part: &mut PartitionBatch, mut result: Outcome<AppendResult>) {
+fn finish(exchange: &mut Exchange, part: &mut PartitionBatch, mut result: KafkaResult<AppendResult>) {
     if let (Some((key, sequence)), Err(failure)) = (part.order.take(), &mut result) {
         note_refusal(exchange, key, sequence, failure);
     }

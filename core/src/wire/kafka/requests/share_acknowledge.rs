@@ -45,7 +45,7 @@ response! {
 }
 
 /// By the ids of the topics and the indexes of their partitions.
-type Outcomes = OrderedMap<u128, OrderedMap<u32, Outcome>>;
+type Outcomes = OrderedMap<u128, OrderedMap<u32, KafkaResult>>;
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: ShareAcknowledgeRequest = exchange.request.read()?;
@@ -73,7 +73,11 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Returns the duration of a lock.
-async fn acknowledge(exchange: &Exchange, request: ShareAcknowledgeRequest, outcomes: &mut Outcomes) -> Outcome<u64> {
+async fn acknowledge(
+    exchange: &Exchange,
+    request: ShareAcknowledgeRequest,
+    outcomes: &mut Outcomes,
+) -> KafkaResult<u64> {
     let mut session = SessionRequest::new(&request.group_id, &request.member_id, request.share_session_epoch)?;
     if request.share_session_epoch == ShareCommand::FIRST_EPOCH {
         return Err(Failure::of(KafkaError::OtherSessionEpoch));

@@ -81,8 +81,8 @@ response! {
 struct Results(OrderedMap<u128, OrderedMap<u32, PartitionResult>>);
 
 struct PartitionResult {
-    read: Outcome,
-    acknowledged: Outcome,
+    read: KafkaResult,
+    acknowledged: KafkaResult,
     records: Vec<u8>,
     acquired: Vec<AcquiredRecords>,
 }
@@ -127,7 +127,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Returns the duration of a lock.
-async fn fetch(exchange: &mut Exchange, request: ShareFetchRequest, results: &mut Results) -> Outcome<u64> {
+async fn fetch(exchange: &mut Exchange, request: ShareFetchRequest, results: &mut Results) -> KafkaResult<u64> {
     let epoch = request.share_session_epoch;
     let mut session = SessionRequest::new(&request.group_id, &request.member_id, epoch)?;
     let batches = batches_of(request.topics);

@@ -35,7 +35,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 impl ShareGroupHeartbeatRequest {
-    fn check(&self) -> Outcome {
+    fn check(&self) -> KafkaResult {
         check_id("the member id", &self.member_id)?;
         share_queues::queue_name(&self.group_id).map_err(|it| it.replacing(INVALID_GROUP_ID, INVALID_REQUEST))?;
         let problem = match self.member_epoch {

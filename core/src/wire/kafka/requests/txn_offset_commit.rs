@@ -73,7 +73,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// For each partition that it checks, `refusals` gets the code with which that one was refused.
-async fn store(exchange: &Exchange, request: &TxnOffsetCommitRequest, refusals: &mut Vec<Option<i16>>) -> Outcome {
+async fn store(exchange: &Exchange, request: &TxnOffsetCommitRequest, refusals: &mut Vec<Option<i16>>) -> KafkaResult {
     let id = authorized_id(exchange, &request.transactional_id).await?;
     let group = group_name(&request.group_id)?;
     check_acl(exchange, AclOperation::Read, Resource::Group, &request.group_id).await?;

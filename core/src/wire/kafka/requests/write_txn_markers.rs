@@ -84,7 +84,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn abort(exchange: &Exchange, marker: &MarkerRequest, place: Outcome<TopicPartition>) -> Outcome {
+async fn abort(exchange: &Exchange, marker: &MarkerRequest, place: KafkaResult<TopicPartition>) -> KafkaResult {
     check_cluster(exchange, AclOperation::Alter).await?;
     if marker.transaction_result {
         return Err(Failure::new(INVALID_REQUEST, ""));

@@ -2,8 +2,8 @@
 
 use super::*;
 
-const LIMITS: Limits =
-    Limits { payload_bytes_max: 16, batch_bytes_max: 10_000, batch_messages_max: 5, lease_ms_max: 60_000 };
+const LIMITS: RequestLimits =
+    RequestLimits { payload_bytes_max: 16, batch_bytes_max: 10_000, batch_messages_max: 5, lease_ms_max: 60_000 };
 const KEPT_MAX: usize = 10_001;
 
 fn tx(before: &str, body: &str) -> String {

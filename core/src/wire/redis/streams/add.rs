@@ -1,7 +1,7 @@
 //! XADD and XTRIM.
 
 use super::ids::StreamPosition;
-use super::words::{Key, Words, without_at};
+use super::words::{StreamKey, StreamWords, without_at};
 use super::{
     LogOffsets, Parsed, RunningCommand, Setup, StreamForm, change, error_of_redis, refuse, script, script_in, unless,
 };
@@ -10,8 +10,8 @@ use crate::error::{Code, RequestError};
 use crate::format::message::Nulls;
 use crate::scripts::script::ScriptOrder;
 use crate::wire;
-use crate::wire::Limits;
-use crate::wire::line::names::Form;
+use crate::wire::RequestLimits;
+use crate::wire::line::names::NameForm;
 use crate::wire::line::{LastTopic, check_size};
 use crate::wire::redis::arguments::{ParsedCommand, Strings};
 use crate::wire::redis::encode::Write;
@@ -36,11 +36,11 @@ impl Add {
     pub(in crate::wire::redis) fn parse(
         command: &Bytes,
         strings: Strings<'_>,
-        limits: &Limits,
+        limits: &RequestLimits,
         (last_topic, last_field): (&mut LastTopic, &mut LastField),
     ) -> Result<Add, RequestError> {
-        let mut words = Words::new("XADD", strings);
-        let topic = last_topic.or_new(without_at(words.next()?), Form::Raw)?;
+        let mut words = StreamWords::new("XADD", strings);
+        let topic = last_topic.or_new(without_at(words.next()?), NameForm::Raw)?;
         let (mut trim, mut creates) = (None, true);
         loop {
             let before = words.clone();
@@ -82,7 +82,7 @@ impl Add {
         }
         script_in(ScriptOrder::Pipelined, setup, async move |run, out| {
             let topic = publish.topic.clone();
-            if !creates && run.extent(&Key::of_topic(&topic)).await?.is_none() {
+            if !creates && run.extent(&StreamKey::of_topic(&topic)).await?.is_none() {
                 run.dialect.null(out);
                 return Ok(());
             }
@@ -115,7 +115,7 @@ enum Keep {
 }
 
 impl Trim {
-    fn parse(words: &mut Words<'_>) -> Result<Trim, RequestError> {
+    fn parse(words: &mut StreamWords<'_>) -> Result<Trim, RequestError> {
         let by_length = words.takes("MAXLEN");
         if !by_length && !words.takes("MINID") {
             words.end()?;
@@ -131,7 +131,7 @@ impl Trim {
     }
 
     /// The offsets that there are, and the log start that it wants. It leaves out what was published from `end` on.
-    async fn starts(self, run: &RunningCommand, key: &Key, end: u64) -> Result<(LogOffsets, u64), RequestError> {
+    async fn starts(self, run: &RunningCommand, key: &StreamKey, end: u64) -> Result<(LogOffsets, u64), RequestError> {
         let extent = run.extent(key).await?.unwrap_or_default();
         let end = end.min(extent.decided_end);
         let wanted = match self.keep {
@@ -158,7 +158,7 @@ impl Trim {
         Trim::check_right(run, topic).await?;
         let Keep::From(place) = self.keep else { return Ok(()) };
         // A time in seconds removes nothing in Redis, and here it would remove everything. A transaction can name its own messages.
-        let key = Key::of_topic(topic);
+        let key = StreamKey::of_topic(topic);
         let offset = run.offset(&key, place).await?;
         let end = run.extent(&key).await?.unwrap_or_default().end;
         if offset > end + Transaction::PARTS_MAX as u64 {
@@ -172,7 +172,7 @@ impl Trim {
     /// Trims after the message with this offset was stored. The client has to get its id whatever happens here, or it would publish
     /// the message again. The next XADD makes up for a failure.
     pub(in crate::wire::redis) async fn after(self, run: &RunningCommand, topic: &TopicRef, offset: u64) {
-        if let Ok((LogOffsets { start, .. }, before)) = self.starts(run, &Key::of_topic(topic), offset + 1).await
+        if let Ok((LogOffsets { start, .. }, before)) = self.starts(run, &StreamKey::of_topic(topic), offset + 1).await
             && start < before
         {
             let _ = run.client.call(command::Trim { topic: topic.clone(), before }).await;
@@ -180,7 +180,7 @@ impl Trim {
     }
 }
 
-pub(super) fn xtrim(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xtrim(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let (key, trim) = (words.key()?, Trim::parse(words)?);
     script(
         setup,

@@ -1,7 +1,7 @@
 //! A stream is one log. So the stream `shop.dead` has only the letters from before `shop` had partitions, and must not
 //! look like all of them.
 
-use super::words::Key;
+use super::words::StreamKey;
 use super::{RunningCommand, unless};
 use crate::api::{PartitionList, command, name_of};
 use crate::error::{Code, RequestError};
@@ -11,7 +11,7 @@ use alloc::format;
 
 impl RunningCommand {
     /// Fails for `shop.dead` if partitions of `shop` have their own logs of dead letters.
-    pub(super) async fn check_has_all_dead_letters(&self, key: &Key) -> Result<(), RequestError> {
+    pub(super) async fn check_has_all_dead_letters(&self, key: &StreamKey) -> Result<(), RequestError> {
         let name = name_of(&key.topic);
         if !layout::is_of_dead_letters(name) {
             return Ok(());
@@ -29,7 +29,7 @@ impl RunningCommand {
     }
 
     /// The same for a read of this stream alone. If it has had letters it stays readable: they are in no other stream.
-    pub(super) async fn check_is_worth_reading(&self, key: &Key) -> Result<(), RequestError> {
+    pub(super) async fn check_is_worth_reading(&self, key: &StreamKey) -> Result<(), RequestError> {
         if layout::is_of_dead_letters(name_of(&key.topic))
             && let Err(error) = self.check_has_all_dead_letters(key).await
             && error.is(Code::BadName)

@@ -1,7 +1,7 @@
 //! XGROUP.
 
 use super::ids::StreamPosition;
-use super::words::{Group, Words};
+use super::words::{StreamGroup, StreamWords};
 use super::{LogOffsets, Parsed, RunningCommand, Setup, change, error_of_redis, script, unless};
 use crate::api::{SeekTo, command};
 use crate::error::{Code, ErrorKind, RequestError};
@@ -11,7 +11,7 @@ use crate::wire::redis::encode::Write;
 use alloc::format;
 use alloc::string::String;
 
-pub(super) fn xgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xgroup(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let subcommand = words.next()?;
     let parse = match &subcommand.to_ascii_uppercase()[..] {
         b"CREATE" => create,
@@ -28,7 +28,7 @@ pub(super) fn xgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
 }
 
 impl RunningCommand {
-    async fn existing(&self, group: &Group) -> Result<LogOffsets, RequestError> {
+    async fn existing(&self, group: &StreamGroup) -> Result<LogOffsets, RequestError> {
         self.extent(&group.key).await?.ok_or_else(|| {
             error_of_redis(
                 "The XGROUP subcommand requires the key to exist. CREATE with MKSTREAM creates an empty stream.",
@@ -39,7 +39,7 @@ impl RunningCommand {
     /// Where a group is to go on. `None`: at the end.
     async fn next_of(
         &self,
-        group: &Group,
+        group: &StreamGroup,
         place: Option<StreamPosition>,
         extent: LogOffsets,
     ) -> Result<u64, RequestError> {
@@ -56,7 +56,7 @@ impl RunningCommand {
 }
 
 /// For an error of a request to a group whose stream exists.
-pub(super) fn without_group(group: &Group, error: RequestError) -> RequestError {
+pub(super) fn without_group(group: &StreamGroup, error: RequestError) -> RequestError {
     if !error.is(Code::NoGroup) && error.kind != ErrorKind::RedisNoGroup {
         return error;
     }
@@ -65,7 +65,7 @@ pub(super) fn without_group(group: &Group, error: RequestError) -> RequestError 
 }
 
 /// `<id>|$ [MKSTREAM] [ENTRIESREAD <count>]`. The last is ignored: offsets say how many were read.
-fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<StreamPosition>, bool), RequestError> {
+fn place(words: &mut StreamWords<'_>, takes_mkstream: bool) -> Result<(Option<StreamPosition>, bool), RequestError> {
     let place = if words.takes("$") { None } else { Some(StreamPosition::behind(words.next()?)?) };
     let mut makes_topic = takes_mkstream && words.takes("MKSTREAM");
     if words.takes("ENTRIESREAD") {
@@ -75,7 +75,7 @@ fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<StreamPo
     Ok((place, makes_topic))
 }
 
-fn create(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
+fn create(setup: Setup, of: StreamGroup, words: &mut StreamWords<'_>) -> Parsed {
     let (place, makes_topic) = place(words, true)?;
     script(
         setup,
@@ -93,7 +93,7 @@ fn create(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
     )
 }
 
-fn set_id(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
+fn set_id(setup: Setup, of: StreamGroup, words: &mut StreamWords<'_>) -> Parsed {
     let (place, _) = place(words, false)?;
     script(
         setup,
@@ -106,7 +106,7 @@ fn set_id(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
     )
 }
 
-fn destroy(setup: Setup, of: Group, _: &mut Words<'_>) -> Parsed {
+fn destroy(setup: Setup, of: StreamGroup, _: &mut StreamWords<'_>) -> Parsed {
     script(
         setup,
         change(async move |run, out| {
@@ -120,7 +120,7 @@ fn destroy(setup: Setup, of: Group, _: &mut Words<'_>) -> Parsed {
 
 impl RunningCommand {
     /// Returns whether it was listed before.
-    async fn list_consumer(&self, of: &Group, consumer: &str, is_listed: bool) -> Result<bool, RequestError> {
+    async fn list_consumer(&self, of: &StreamGroup, consumer: &str, is_listed: bool) -> Result<bool, RequestError> {
         self.existing(of).await?;
         let (topic, group) = of.parts();
         let reply = self.client.call(command::Member { topic, group, consumer: consumer.into(), is_listed }).await;
@@ -128,7 +128,7 @@ impl RunningCommand {
     }
 }
 
-fn create_consumer(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
+fn create_consumer(setup: Setup, of: StreamGroup, words: &mut StreamWords<'_>) -> Parsed {
     let consumer = words.consumer()?;
     script(setup, async move |run, out| {
         out.integer((!run.list_consumer(&of, &consumer, true).await?).into());
@@ -137,7 +137,7 @@ fn create_consumer(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
 }
 
 /// As in Redis, the messages that it has are not delivered again.
-fn delete_consumer(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
+fn delete_consumer(setup: Setup, of: StreamGroup, words: &mut StreamWords<'_>) -> Parsed {
     let consumer = words.consumer()?;
     script(setup, async move |run, out| {
         run.list_consumer(&of, &consumer, false).await?;

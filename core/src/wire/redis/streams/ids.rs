@@ -2,7 +2,7 @@
 //!
 //! The id of a message is `<offset>-1`. It is not `<offset>-0`, because a client that reads everything behind `0-0` would miss the first message.
 
-use super::words::{Key, Words};
+use super::words::{StreamKey, StreamWords};
 use super::{RunningCommand, error_of_redis, unless};
 use crate::api::command;
 use crate::error::{Code, RequestError};
@@ -15,16 +15,16 @@ const TIME_MS_MIN: u64 = 1_000_000_000_000;
 
 /// The two numbers of an id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Id(u64, u64);
+pub(super) struct EntryId(u64, u64);
 
-impl Id {
+impl EntryId {
     /// `missing`: the second number, if it is not there.
-    pub(super) fn parse(word: &[u8], missing: u64) -> Result<Id, RequestError> {
+    pub(super) fn parse(word: &[u8], missing: u64) -> Result<EntryId, RequestError> {
         let numbers = match memchr::memchr(b'-', word) {
             Some(dash) => parse_number(&word[..dash]).zip(parse_number(&word[dash + 1..])),
             None => parse_number(word).map(|number| (number, missing)),
         };
-        numbers.map(|(first, second)| Id(first, second)).ok_or_else(|| {
+        numbers.map(|(first, second)| EntryId(first, second)).ok_or_else(|| {
             error_of_redis(format!("Invalid stream ID specified as stream command argument: {}", quoted(word)))
         })
     }
@@ -35,11 +35,11 @@ impl Id {
     }
 }
 
-impl Words<'_> {
+impl StreamWords<'_> {
     /// Takes ids for as long as there are any. Returns the offsets of those that a message can have, in their order.
     pub(super) fn offsets(&mut self) -> Vec<u64> {
         let mut offsets = Vec::new();
-        while let Some(id) = self.peek().and_then(|word| Id::parse(word, 0).ok()) {
+        while let Some(id) = self.peek().and_then(|word| EntryId::parse(word, 0).ok()) {
             offsets.extend(id.offset());
             self.rest.next();
         }
@@ -49,24 +49,24 @@ impl Words<'_> {
 
 /// A place between two messages: before the first one whose id is at least this.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct StreamPosition(Id);
+pub(super) struct StreamPosition(EntryId);
 
 impl StreamPosition {
-    const START: StreamPosition = StreamPosition(Id(0, 0));
-    const END: StreamPosition = StreamPosition(Id(u64::MAX, u64::MAX));
+    const START: StreamPosition = StreamPosition(EntryId(0, 0));
+    const END: StreamPosition = StreamPosition(EntryId(u64::MAX, u64::MAX));
 
     pub(super) fn before(word: &[u8]) -> Result<StreamPosition, RequestError> {
-        Id::parse(word, 0).map(StreamPosition)
+        EntryId::parse(word, 0).map(StreamPosition)
     }
 
     pub(super) fn behind(word: &[u8]) -> Result<StreamPosition, RequestError> {
-        Id::parse(word, 0).map(StreamPosition::after)
+        EntryId::parse(word, 0).map(StreamPosition::after)
     }
 
-    fn after(Id(first, second): Id) -> StreamPosition {
+    fn after(EntryId(first, second): EntryId) -> StreamPosition {
         match (first.checked_add(1), second.checked_add(1)) {
-            (_, Some(second)) => StreamPosition(Id(first, second)),
-            (Some(first), None) => StreamPosition(Id(first, 0)),
+            (_, Some(second)) => StreamPosition(EntryId(first, second)),
+            (Some(first), None) => StreamPosition(EntryId(first, 0)),
             (None, None) => StreamPosition::END,
         }
     }
@@ -86,8 +86,8 @@ impl StreamPosition {
         match word {
             b"-" => Ok(StreamPosition::START),
             b"+" => Ok(StreamPosition::END),
-            [b'(', id @ ..] => Id::parse(id, u64::MAX).map(StreamPosition),
-            id => Id::parse(id, u64::MAX).map(StreamPosition::after),
+            [b'(', id @ ..] => EntryId::parse(id, u64::MAX).map(StreamPosition),
+            id => EntryId::parse(id, u64::MAX).map(StreamPosition::after),
         }
     }
 }
@@ -96,8 +96,8 @@ impl RunningCommand {
     /// The offset of the message behind a place. A large number behind the end of the stream can only be a time.
     pub(super) async fn offset(
         &self,
-        key: &Key,
-        StreamPosition(Id(first, second)): StreamPosition,
+        key: &StreamKey,
+        StreamPosition(EntryId(first, second)): StreamPosition,
     ) -> Result<u64, RequestError> {
         // In Redis the first message of a millisecond has the number 0, and here every message has 1.
         let number = first.saturating_add(u64::from(second > 1));

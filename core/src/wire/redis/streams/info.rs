@@ -2,7 +2,7 @@
 
 use super::groups::without_group;
 use super::pending::holder;
-use super::words::{Group, Key, Words};
+use super::words::{StreamGroup, StreamKey, StreamWords};
 use super::{LogOffsets, Parsed, RunningCommand, Setup, error_of_redis, script, unless};
 use crate::api::{Command, ConsumerStatus, LogContents, LogDescription, QueueStatus, TopicStatus, command};
 use crate::error::{Code, RequestError};
@@ -13,7 +13,7 @@ use crate::wire::redis::entries::Entries;
 use alloc::format;
 use alloc::vec::Vec;
 
-pub(super) fn xlen(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xlen(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let key = words.key()?;
     script(setup, async move |run, out| {
         run.check_has_all_dead_letters(&key).await?;
@@ -24,7 +24,7 @@ pub(super) fn xlen(setup: Setup, words: &mut Words<'_>) -> Parsed {
     })
 }
 
-pub(super) fn xinfo(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xinfo(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     /// As in Redis.
     const FULL_MAX: u64 = 10;
     let subcommand = words.next()?;
@@ -64,7 +64,7 @@ pub(super) fn xinfo(setup: Setup, words: &mut Words<'_>) -> Parsed {
 }
 
 /// Appends the entries of a map.
-trait Fields: Write {
+trait MapEntries: Write {
     fn number(&mut self, name: &str, number: u64) {
         self.bulk(name.as_bytes());
         self.integer(number);
@@ -107,7 +107,7 @@ trait Fields: Write {
     }
 }
 
-impl Fields for Vec<u8> {}
+impl MapEntries for Vec<u8> {}
 
 fn no_such_key(error: RequestError) -> RequestError {
     if error.is(Code::NoTopic) { error_of_redis("no such key") } else { error }
@@ -119,28 +119,28 @@ impl RunningCommand {
         self.client.call(command).await.map_err(no_such_key)
     }
 
-    async fn contents(&self, key: &Key) -> Result<LogContents, RequestError> {
+    async fn contents(&self, key: &StreamKey) -> Result<LogContents, RequestError> {
         self.about(command::CountContents { topic: key.topic.clone(), with_queues: true }).await
     }
 
-    async fn status(&self, key: &Key) -> Result<TopicStatus, RequestError> {
+    async fn status(&self, key: &StreamKey) -> Result<TopicStatus, RequestError> {
         let status = self.about(command::Status { topic: key.topic.clone() }).await?;
         Ok(*status)
     }
 
-    async fn queues(&self, key: &Key) -> Result<Vec<QueueStatus>, RequestError> {
+    async fn queues(&self, key: &StreamKey) -> Result<Vec<QueueStatus>, RequestError> {
         let mut queues = self.about(command::Queues { topic: key.topic.clone() }).await?;
         queues.sort_by_cached_key(|queue| unescape(&queue.group).into_owned());
         Ok(queues)
     }
 
-    async fn named_consumers(&self, group: &Group) -> Result<Vec<ConsumerStatus>, RequestError> {
+    async fn named_consumers(&self, group: &StreamGroup) -> Result<Vec<ConsumerStatus>, RequestError> {
         let mut consumers = self.consumers(group).await.map_err(|error| without_group(group, error))?;
         consumers.retain(|consumer| !consumer.name.is_empty());
         Ok(consumers)
     }
 
-    async fn stream(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
+    async fn stream(&self, out: &mut Vec<u8>, key: &StreamKey) -> Result<(), RequestError> {
         let contents = self.contents(key).await?;
         let request = command::Describe { topic: key.topic.clone() };
         let LogDescription { status, first, last } = self.about(request).await?;
@@ -156,11 +156,11 @@ impl RunningCommand {
         Ok(())
     }
 
-    async fn groups(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
+    async fn groups(&self, out: &mut Vec<u8>, key: &StreamKey) -> Result<(), RequestError> {
         let (contents, queues) = (self.contents(key).await?, self.queues(key).await?);
         out.array(queues.len() as u64);
         for queue in queues {
-            let consumers = self.named_consumers(&Group { key: key.clone(), name: queue.group.clone() }).await?;
+            let consumers = self.named_consumers(&StreamGroup { key: key.clone(), name: queue.group.clone() }).await?;
             self.dialect.map(out, 6);
             out.text("name", &unescape(&queue.group));
             out.number("consumers", consumers.len() as u64);
@@ -171,7 +171,7 @@ impl RunningCommand {
     }
 
     /// Each of its lists of messages has at most `max`.
-    async fn full(&self, out: &mut Vec<u8>, key: &Key, max: u64) -> Result<(), RequestError> {
+    async fn full(&self, out: &mut Vec<u8>, key: &StreamKey, max: u64) -> Result<(), RequestError> {
         let (status, queues, mut entries) = (self.status(key).await?, self.queues(key).await?, Entries::default());
         let contents = self.contents(key).await?;
         self.range(key, contents.extent.start..contents.extent.decided_end, max, &mut entries).await?;
@@ -182,7 +182,7 @@ impl RunningCommand {
         out.bulk(b"groups");
         out.array(queues.len() as u64);
         for queue in queues {
-            let (group, before) = (Group { key: key.clone(), name: queue.group.clone() }, out.len());
+            let (group, before) = (StreamGroup { key: key.clone(), name: queue.group.clone() }, out.len());
             self.dialect.map(out, 7);
             out.text("name", &unescape(&queue.group));
             out.of_progress(&queue, &contents);
@@ -205,7 +205,7 @@ impl RunningCommand {
     async fn full_pending(
         &self,
         out: &mut Vec<u8>,
-        group: &Group,
+        group: &StreamGroup,
         (count, max): (u64, u64),
         consumer: Option<&str>,
     ) -> Result<(), RequestError> {

@@ -1,6 +1,6 @@
 //! The commands for keys of any type. Here every key is a stream.
 
-use super::words::{Key, Words, without_at};
+use super::words::{StreamKey, StreamWords, without_at};
 use super::{Parsed, RunningCommand, Setup, change, error_of_redis, script, script_keeping, unless};
 use crate::api::{Level, TopicStatus, command};
 use crate::error::{Code, RequestError};
@@ -14,12 +14,12 @@ use alloc::vec::Vec;
 const PATTERN_BYTES_MAX: usize = 256;
 
 /// They are read one at a time, because a key takes many times the memory of its name (P13).
-fn all_keys(names: &[u8]) -> impl Iterator<Item = Key> {
+fn all_keys(names: &[u8]) -> impl Iterator<Item = StreamKey> {
     // What can't be a name does not exist.
-    Strings::again(names).filter_map(|name| Key::of(name).ok())
+    Strings::again(names).filter_map(|name| StreamKey::of(name).ok())
 }
 
-pub(super) fn exists(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn exists(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let names = words.rest.take_all();
     script_keeping(names.len(), setup, async move |run, out| {
         let mut count = 0;
@@ -32,7 +32,7 @@ pub(super) fn exists(setup: Setup, words: &mut Words<'_>) -> Parsed {
 }
 
 /// TYPE.
-pub(super) fn kind(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn kind(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let key = words.key()?;
     script(setup, async move |run, out| {
         out.simple(if run.extent(&key).await?.is_some() { "stream" } else { "none" });
@@ -40,7 +40,7 @@ pub(super) fn kind(setup: Setup, words: &mut Words<'_>) -> Parsed {
     })
 }
 
-pub(super) fn del(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn del(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     if words.rest.clone().any(|name| without_at(name) == DEFAULT_TOPIC.as_bytes()) {
         return Err(error_of_redis("the stream 'default' can't be deleted; XTRIM default MAXLEN 0 empties it"));
     }
@@ -65,13 +65,13 @@ pub(super) fn del(setup: Setup, words: &mut Words<'_>) -> Parsed {
     )
 }
 
-pub(super) fn keys(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn keys(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let pattern = pattern(words)?;
     script(setup, async move |run, out| run.write_names(out, &pattern).await)
 }
 
 /// `SCAN <cursor> [MATCH <pattern>] [COUNT <count>] [TYPE <type>]`. COUNT is a hint, so the first call may return everything.
-pub(super) fn scan(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn scan(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let (mut wants_streams, mut matching) = (words.number()? == 0, Vec::from(*b"*"));
     loop {
         if words.takes("MATCH") {
@@ -92,7 +92,7 @@ pub(super) fn scan(setup: Setup, words: &mut Words<'_>) -> Parsed {
     })
 }
 
-fn pattern(words: &mut Words<'_>) -> Result<Vec<u8>, RequestError> {
+fn pattern(words: &mut StreamWords<'_>) -> Result<Vec<u8>, RequestError> {
     match words.next()? {
         pattern if pattern.len() <= PATTERN_BYTES_MAX => Ok(pattern.into()),
         _ => Err(RequestError::new(Code::TooLarge, alloc::format!("a pattern has at most {PATTERN_BYTES_MAX} bytes"))),

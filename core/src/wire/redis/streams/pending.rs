@@ -1,7 +1,7 @@
 //! The messages that a group has delivered: XACK, XPENDING, XCLAIM, XAUTOCLAIM, and the history of XREADGROUP.
 
-use super::ids::{Id, StreamPosition};
-use super::words::{Group, Words};
+use super::ids::{EntryId, StreamPosition};
+use super::words::{StreamGroup, StreamWords};
 use super::{Parsed, RunningCommand, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_keeping};
 use crate::api::{AsConsumer, Claim, ConsumerStatus, PendingState, PendingStatus, command};
 use crate::error::RequestError;
@@ -19,7 +19,7 @@ impl RunningCommand {
     /// At most `max` pending messages from an offset on. `filter`: their least idle time, and their consumer.
     pub(super) async fn pending(
         &self,
-        of: &Group,
+        of: &StreamGroup,
         (from, max): (u64, u64),
         (idle_ms, consumer): (u64, Option<&str>),
     ) -> Result<Vec<PendingStatus>, RequestError> {
@@ -34,12 +34,12 @@ impl RunningCommand {
     }
 
     /// The first one has no name if there are messages that nobody has.
-    pub(super) async fn consumers(&self, of: &Group) -> Result<Vec<ConsumerStatus>, RequestError> {
+    pub(super) async fn consumers(&self, of: &StreamGroup) -> Result<Vec<ConsumerStatus>, RequestError> {
         let (topic, group) = of.parts();
         self.client.call(command::Consumers { topic, group }).await.map_err(|error| of.error(error))
     }
 
-    pub(super) async fn confirm(&self, of: &Group, offsets: Vec<u64>) -> Result<(), RequestError> {
+    pub(super) async fn confirm(&self, of: &StreamGroup, offsets: Vec<u64>) -> Result<(), RequestError> {
         if !offsets.is_empty() {
             let (topic, group) = of.parts();
             let request = command::Confirm { topic, group, offsets, any: true, level: None };
@@ -49,14 +49,14 @@ impl RunningCommand {
     }
 
     /// The first offset that was not removed.
-    async fn start(&self, of: &Group) -> Result<u64, RequestError> {
+    async fn start(&self, of: &StreamGroup) -> Result<u64, RequestError> {
         self.extent(&of.key).await?.map(|extent| extent.start).ok_or_else(|| of.missing())
     }
 
     /// Delivers again what a consumer has. `shares_reply`: it ends before a job that has to come alone (P15).
     pub(super) async fn history(
         &self,
-        of: &Group,
+        of: &StreamGroup,
         consumer: &str,
         place: StreamPosition,
         max: u64,
@@ -89,7 +89,7 @@ impl RunningCommand {
     /// Delivers about `--max-fetch-bytes` of these messages.
     async fn claim(
         &self,
-        of: &Group,
+        of: &StreamGroup,
         consumer: &str,
         claim: Claim,
         shares_reply: bool,
@@ -107,7 +107,7 @@ impl RunningCommand {
     /// Goes on until the reply is full, for a command that has no cursor to say what is left.
     async fn claim_all(
         &self,
-        of: &Group,
+        of: &StreamGroup,
         consumer: &str,
         mut claim: Claim,
         shares_reply: bool,
@@ -131,16 +131,16 @@ impl RunningCommand {
         }
     }
 
-    async fn has_delivery_limit(&self, of: &Group) -> bool {
+    async fn has_delivery_limit(&self, of: &StreamGroup) -> bool {
         let (topic, group) = of.parts();
         let reply = self.client.call(command::Configure { topic, group, change: Box::default() }).await;
         matches!(reply, Ok(settings) if settings.get_or_default(QueueSetting::MaxDeliveries) > 0)
     }
 }
 
-pub(super) fn xack(_: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xack(_: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let ((topic, group), mut offsets) = (words.group()?.parts(), words.offsets());
-    words.peek().map(|word| Id::parse(word, 0)).transpose()?;
+    words.peek().map(|word| EntryId::parse(word, 0)).transpose()?;
     offsets.sort_unstable();
     offsets.dedup();
     Ok(match offsets.is_empty() {
@@ -150,7 +150,7 @@ pub(super) fn xack(_: Setup, words: &mut Words<'_>) -> Parsed {
 }
 
 /// `XPENDING <stream> <group> [[IDLE <ms>] <first> <last> <count> [<consumer>]]`
-pub(super) fn xpending(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xpending(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let group = words.group()?;
     if words.peek().is_none() {
         return script(setup, async move |run, out| {
@@ -207,7 +207,7 @@ fn write_summary(run: &RunningCommand, out: &mut Vec<u8>, mut consumers: Vec<Con
 
 /// What XCLAIM and XAUTOCLAIM have in common.
 struct Claimer {
-    group: Group,
+    group: StreamGroup,
     consumer: String,
     idle_ms: u64,
     /// JUSTID.
@@ -217,7 +217,7 @@ struct Claimer {
 }
 
 impl Claimer {
-    fn parse(words: &mut Words<'_>) -> Result<Claimer, RequestError> {
+    fn parse(words: &mut StreamWords<'_>) -> Result<Claimer, RequestError> {
         Ok(Claimer {
             group: words.group()?,
             consumer: words.consumer()?,
@@ -259,7 +259,7 @@ fn write_ids(out: &mut Vec<u8>, offsets: &[u64]) {
 }
 
 /// `XCLAIM <stream> <group> <consumer> <idle ms> <id>… [JUSTID]`
-pub(super) fn xclaim(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xclaim(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let (mut claimer, offsets) = (Claimer::parse(words)?, words.offsets());
     claimer.delivers_nothing = words.takes("JUSTID");
     if let Some(option) = ["IDLE", "TIME", "RETRYCOUNT", "FORCE", "LASTID"].into_iter().find(|it| words.takes(it)) {
@@ -278,7 +278,7 @@ pub(super) fn xclaim(setup: Setup, words: &mut Words<'_>) -> Parsed {
 }
 
 /// `XAUTOCLAIM <stream> <group> <consumer> <idle ms> <first> [COUNT <count>] [JUSTID]`
-pub(super) fn xautoclaim(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xautoclaim(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     /// As in Redis: the default of COUNT, and how many messages are looked at for each.
     const MAX: u64 = 100;
     const ATTEMPTS: u64 = 10;

@@ -1,7 +1,7 @@
 //! An XREADGROUP that names several priorities of a topic gets only the highest that has a job (P28).
 
 use super::RunningCommand;
-use super::words::Group;
+use super::words::StreamGroup;
 use crate::api::{command, name_of};
 use crate::format::names;
 use crate::ordered::{OrderedMap, OrderedSet};
@@ -9,8 +9,11 @@ use alloc::vec::Vec;
 
 impl RunningCommand {
     /// Takes streams with their places in the command, and returns the places of those that have to wait.
-    pub(super) async fn outranked<'a>(&self, streams: impl Iterator<Item = (usize, &'a Group)>) -> OrderedSet<usize> {
-        let mut by_topic: OrderedMap<&str, Vec<(u32, usize, &Group)>> = OrderedMap::new();
+    pub(super) async fn outranked<'a>(
+        &self,
+        streams: impl Iterator<Item = (usize, &'a StreamGroup)>,
+    ) -> OrderedSet<usize> {
+        let mut by_topic: OrderedMap<&str, Vec<(u32, usize, &StreamGroup)>> = OrderedMap::new();
         for (place, group) in streams {
             if let Some((topic, index)) = names::split_partition(name_of(&group.key.topic)) {
                 by_topic.entry(topic).or_default().push((index, place, group));

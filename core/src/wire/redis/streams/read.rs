@@ -1,7 +1,7 @@
 //! XRANGE, XREVRANGE, XREAD and XREADGROUP.
 
 use super::ids::StreamPosition;
-use super::words::{Group, Key, Words};
+use super::words::{StreamGroup, StreamKey, StreamWords};
 use super::{Parsed, RunningCommand, Setup, error_of_redis, script, script_keeping, unless};
 use crate::api::{AsConsumer, Awaited, Command, Item, LogDescription, LogOffsets, Messages, ReadFrom, command};
 use crate::error::{Code, RequestError};
@@ -48,7 +48,7 @@ impl RunningCommand {
     /// Adds the messages with these offsets, until there are `max` entries.
     pub(super) async fn range(
         &self,
-        key: &Key,
+        key: &StreamKey,
         mut offsets: Range<u64>,
         max: u64,
         entries: &mut Entries,
@@ -77,12 +77,12 @@ impl RunningCommand {
     }
 }
 
-fn read(key: &Key, from: u64, max: u64) -> command::Read {
+fn read(key: &StreamKey, from: u64, max: u64) -> command::Read {
     command::Read { from: Vec::from([(key.topic.clone(), ReadFrom::Offset(from))]), max, wait_ms: 0, meta: true }
 }
 
 /// `XRANGE <stream> <first> <last> [COUNT <count>]`, and `XREVRANGE` with the last one first.
-pub(super) fn xrange(setup: Setup, words: &mut Words<'_>, is_reverse: bool) -> Parsed {
+pub(super) fn xrange(setup: Setup, words: &mut StreamWords<'_>, is_reverse: bool) -> Parsed {
     let (key, one, other) = (words.key()?, words.next()?, words.next()?);
     let (first, last) = if is_reverse { (other, one) } else { (one, other) };
     let (first, last) = (StreamPosition::first(first)?, StreamPosition::last(last)?);
@@ -113,16 +113,16 @@ pub(super) fn xrange(setup: Setup, words: &mut Words<'_>, is_reverse: bool) -> P
 }
 
 /// `[COUNT <count>] [BLOCK <ms>] [NOACK] STREAMS <stream>… <id>…`
-struct Options<'a> {
+struct ReadArguments<'a> {
     max: u64,
     /// `u64::MAX`: for ever.
     wait_ms: u64,
     confirms: bool,
-    streams: Vec<(Key, &'a [u8])>,
+    streams: Vec<(StreamKey, &'a [u8])>,
 }
 
-impl<'a> Options<'a> {
-    fn parse(words: &mut Words<'a>, is_of_group: bool) -> Result<Options<'a>, RequestError> {
+impl<'a> ReadArguments<'a> {
+    fn parse(words: &mut StreamWords<'a>, is_of_group: bool) -> Result<ReadArguments<'a>, RequestError> {
         let unlimited = |number| if number == 0 { u64::MAX } else { number };
         let (mut max, mut wait_ms, mut confirms) = (u64::MAX, 0, false);
         while !words.takes("STREAMS") {
@@ -142,8 +142,8 @@ impl<'a> Options<'a> {
             let sentence = format!("Unbalanced list of streams: name 1 to {STREAMS_MAX} streams, and then as many ids");
             return Err(error_of_redis(sentence));
         }
-        let streams = names.iter().zip(ids).map(|(name, id)| Ok((Key::of(name)?, *id)));
-        Ok(Options { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestError>>()? })
+        let streams = names.iter().zip(ids).map(|(name, id)| Ok((StreamKey::of(name)?, *id)));
+        Ok(ReadArguments { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestError>>()? })
     }
 }
 
@@ -163,7 +163,7 @@ impl RemainingWait {
 }
 
 /// Writes the streams that have something to show, or that there are none.
-fn write_streams(run: &RunningCommand, out: &mut Vec<u8>, streams: &[(&Key, Entries)]) {
+fn write_streams(run: &RunningCommand, out: &mut Vec<u8>, streams: &[(&StreamKey, Entries)]) {
     if streams.is_empty() {
         return run.dialect.nothing(out);
     }
@@ -179,7 +179,7 @@ fn write_streams(run: &RunningCommand, out: &mut Vec<u8>, streams: &[(&Key, Entr
 }
 
 /// Where XREAD begins in a stream.
-enum ReadStart {
+enum StreamStart {
     At(StreamPosition),
     /// `$`
     End,
@@ -189,7 +189,7 @@ enum ReadStart {
 
 impl RunningCommand {
     /// The offset from which a read gets the stream's last message first.
-    async fn offset_of_last(&self, key: &Key) -> Result<u64, RequestError> {
+    async fn offset_of_last(&self, key: &StreamKey) -> Result<u64, RequestError> {
         let LogOffsets { decided_end, hidden, possibly_hidden, .. } = self.extent(key).await?.unwrap_or_default();
         let earliest = possibly_hidden.start_of_last(1, decided_end);
         if earliest + 1 >= hidden.skip_back(decided_end) {
@@ -209,12 +209,12 @@ impl RunningCommand {
     }
 }
 
-pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
-    let Options { max, wait_ms, streams, .. } = Options::parse(words, false)?;
-    let begin = |(key, id): (Key, &[u8])| match id {
-        b"$" => Ok((key, ReadStart::End)),
-        b"+" => Ok((key, ReadStart::Last)),
-        id => StreamPosition::behind(id).map(|place| (key, ReadStart::At(place))),
+pub(super) fn xread(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
+    let ReadArguments { max, wait_ms, streams, .. } = ReadArguments::parse(words, false)?;
+    let begin = |(key, id): (StreamKey, &[u8])| match id {
+        b"$" => Ok((key, StreamStart::End)),
+        b"+" => Ok((key, StreamStart::Last)),
+        id => StreamPosition::behind(id).map(|place| (key, StreamStart::At(place))),
     };
     let streams = streams.into_iter().map(begin).collect::<Result<Vec<_>, _>>()?;
     script_keeping(streams.len() * STREAM_BYTES, setup, async move |run, out| {
@@ -224,9 +224,9 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
         let (patience, mut nexts, mut found) = (RemainingWait::new(run, wait_ms), Vec::new(), Vec::new());
         for (key, begin) in &streams {
             nexts.push(match *begin {
-                ReadStart::At(place) => run.offset(key, place).await?,
-                ReadStart::End => run.extent(key).await?.unwrap_or_default().decided_end,
-                ReadStart::Last => run.offset_of_last(key).await?,
+                StreamStart::At(place) => run.offset(key, place).await?,
+                StreamStart::End => run.extent(key).await?.unwrap_or_default().decided_end,
+                StreamStart::Last => run.offset_of_last(key).await?,
             });
         }
         while found.is_empty() {
@@ -265,7 +265,7 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
 }
 
 /// Damage in one stream does not stop the others. Its error takes the place of a reply without messages.
-fn report_if_alone(damage: Option<RequestError>, found: &[(&Key, Entries)]) -> Result<(), RequestError> {
+fn report_if_alone(damage: Option<RequestError>, found: &[(&StreamKey, Entries)]) -> Result<(), RequestError> {
     match damage {
         Some(error) if found.iter().all(|(_, entries)| entries.count() == 0) => Err(error),
         _ => Ok(()),
@@ -278,7 +278,7 @@ struct GroupRead {
     max: u64,
     confirms: bool,
     /// `None`: new messages. Otherwise those that the consumer has, from here on.
-    streams: Vec<(Group, Option<StreamPosition>)>,
+    streams: Vec<(StreamGroup, Option<StreamPosition>)>,
 }
 
 /// What an XREADGROUP takes from one of its streams.
@@ -290,15 +290,15 @@ struct Portion {
     shares_reply: bool,
 }
 
-pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
+pub(super) fn xreadgroup(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     if !words.takes("GROUP") {
         return Err(error_of_redis("Missing GROUP option for XREADGROUP"));
     }
     let (name, consumer) = (words.group_name()?, words.consumer()?);
-    let Options { max, wait_ms, confirms, streams } = Options::parse(words, true)?;
-    let stream = |(key, id): (Key, &[u8])| {
+    let ReadArguments { max, wait_ms, confirms, streams } = ReadArguments::parse(words, true)?;
+    let stream = |(key, id): (StreamKey, &[u8])| {
         let place = if id == b">" { None } else { Some(StreamPosition::behind(id)?) };
-        Ok((Group { key, name: name.clone() }, place))
+        Ok((StreamGroup { key, name: name.clone() }, place))
     };
     let streams = streams.into_iter().map(stream).collect::<Result<_, RequestError>>()?;
     let read = GroupRead { consumer, max, confirms, streams };
@@ -327,11 +327,11 @@ impl RunningCommand {
     /// Whether one of the groups has a message within this time.
     async fn await_groups(
         &self,
-        groups: impl IntoIterator<Item = &Group>,
+        groups: impl IntoIterator<Item = &StreamGroup>,
         wait_ms: u64,
         is_poll: bool,
     ) -> Result<bool, RequestError> {
-        let groups: Vec<&Group> = groups.into_iter().collect();
+        let groups: Vec<&StreamGroup> = groups.into_iter().collect();
         let awaited =
             groups.iter().map(|group| (group.key.topic.clone(), Awaited::Queue(group.name.clone()))).collect();
         let reply = self.client.call(command::Await { awaited, wait_ms, is_poll }).await;
@@ -340,7 +340,7 @@ impl RunningCommand {
 }
 
 impl GroupRead {
-    async fn once(&self, run: &RunningCommand, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
+    async fn once(&self, run: &RunningCommand, wait_ms: u64) -> Result<Vec<(&StreamKey, Entries)>, RequestError> {
         let outranked = match self.streams.len() {
             1 => OrderedSet::new(),
             _ => {
@@ -378,7 +378,10 @@ impl GroupRead {
         Ok(found)
     }
 
-    fn streams_but(&self, left_out: &OrderedSet<usize>) -> impl Iterator<Item = &(Group, Option<StreamPosition>)> {
+    fn streams_but(
+        &self,
+        left_out: &OrderedSet<usize>,
+    ) -> impl Iterator<Item = &(StreamGroup, Option<StreamPosition>)> {
         self.streams.iter().enumerate().filter(|(at, _)| !left_out.contains(at)).map(|(_, stream)| stream)
     }
 
@@ -387,7 +390,7 @@ impl GroupRead {
         &self,
         run: &RunningCommand,
         outranked: &OrderedSet<usize>,
-    ) -> Result<Option<(&Key, Entries)>, RequestError> {
+    ) -> Result<Option<(&StreamKey, Entries)>, RequestError> {
         for (group, place) in self.streams_but(outranked) {
             if self.delivers_alone(run, group, *place).await {
                 let portion = Portion { max: self.max, wait_ms: 0, shares_reply: false };
@@ -401,7 +404,7 @@ impl GroupRead {
     }
 
     /// Whether the next job of this stream must not come with those of other streams (P15). The read reports errors.
-    async fn delivers_alone(&self, run: &RunningCommand, of: &Group, place: Option<StreamPosition>) -> bool {
+    async fn delivers_alone(&self, run: &RunningCommand, of: &StreamGroup, place: Option<StreamPosition>) -> bool {
         if self.streams.len() == 1 {
             return false;
         }
@@ -417,7 +420,7 @@ impl GroupRead {
     async fn read(
         &self,
         run: &RunningCommand,
-        of: &Group,
+        of: &StreamGroup,
         place: Option<StreamPosition>,
         portion: Portion,
     ) -> Result<Entries, RequestError> {
@@ -427,7 +430,7 @@ impl GroupRead {
         }
     }
 
-    async fn reserve(&self, run: &RunningCommand, of: &Group, portion: Portion) -> Result<Entries, RequestError> {
+    async fn reserve(&self, run: &RunningCommand, of: &StreamGroup, portion: Portion) -> Result<Entries, RequestError> {
         let ((topic, group), mut entries) = (of.parts(), Entries::default());
         let Portion { max, wait_ms, shares_reply } = portion;
         let lease_ms = Some(run.lease_ms);

@@ -4,7 +4,7 @@ use super::error_of_redis;
 use crate::api::{TopicRef, name_of};
 use crate::error::{Code, ErrorKind, RequestError};
 use crate::format::names::{is_plain, unescape};
-use crate::wire::line::names::{self, Form};
+use crate::wire::line::names::{self, NameForm};
 use crate::wire::line::{parse_number, quoted};
 use crate::wire::redis::arguments::Strings;
 use alloc::format;
@@ -13,19 +13,19 @@ use alloc::vec::Vec;
 
 /// A stream.
 #[derive(Clone)]
-pub(super) struct Key {
+pub(super) struct StreamKey {
     /// As the client has written it.
     pub(super) name: Vec<u8>,
     pub(super) topic: TopicRef,
 }
 
-impl Key {
-    pub(super) fn of(name: &[u8]) -> Result<Key, RequestError> {
-        Ok(Key { name: name.into(), topic: names::topic(without_at(name), Form::Raw)? })
+impl StreamKey {
+    pub(super) fn of(name: &[u8]) -> Result<StreamKey, RequestError> {
+        Ok(StreamKey { name: name.into(), topic: names::topic(without_at(name), NameForm::Raw)? })
     }
 
-    pub(super) fn of_topic(topic: &TopicRef) -> Key {
-        Key { name: unescape(name_of(topic)).as_bytes().into(), topic: topic.clone() }
+    pub(super) fn of_topic(topic: &TopicRef) -> StreamKey {
+        StreamKey { name: unescape(name_of(topic)).as_bytes().into(), topic: topic.clone() }
     }
 }
 
@@ -37,13 +37,13 @@ pub(super) fn without_at(name: &[u8]) -> &[u8] {
 
 /// A consumer group of a stream.
 #[derive(Clone)]
-pub(super) struct Group {
-    pub(super) key: Key,
+pub(super) struct StreamGroup {
+    pub(super) key: StreamKey,
     /// Escaped.
     pub(super) name: String,
 }
 
-impl Group {
+impl StreamGroup {
     pub(super) fn parts(&self) -> (TopicRef, String) {
         (self.key.topic.clone(), self.name.clone())
     }
@@ -62,14 +62,14 @@ impl Group {
 
 /// The arguments that were not read yet.
 #[derive(Clone)]
-pub(super) struct Words<'a> {
+pub(super) struct StreamWords<'a> {
     command: &'static str,
     pub(super) rest: Strings<'a>,
 }
 
-impl<'a> Words<'a> {
-    pub(super) fn new(command: &'static str, rest: Strings<'a>) -> Words<'a> {
-        Words { command, rest }
+impl<'a> StreamWords<'a> {
+    pub(super) fn new(command: &'static str, rest: Strings<'a>) -> StreamWords<'a> {
+        StreamWords { command, rest }
     }
 
     pub(super) fn wrong_number(&self) -> RequestError {
@@ -114,21 +114,21 @@ impl<'a> Words<'a> {
         number.ok_or_else(|| not_a_number(word))
     }
 
-    pub(super) fn key(&mut self) -> Result<Key, RequestError> {
-        Key::of(self.next()?)
+    pub(super) fn key(&mut self) -> Result<StreamKey, RequestError> {
+        StreamKey::of(self.next()?)
     }
 
     pub(super) fn group_name(&mut self) -> Result<String, RequestError> {
-        names::group(self.next()?, Form::Raw)
+        names::group(self.next()?, NameForm::Raw)
     }
 
     /// `<stream> <group>`
-    pub(super) fn group(&mut self) -> Result<Group, RequestError> {
-        Ok(Group { key: self.key()?, name: self.group_name()? })
+    pub(super) fn group(&mut self) -> Result<StreamGroup, RequestError> {
+        Ok(StreamGroup { key: self.key()?, name: self.group_name()? })
     }
 
     pub(super) fn consumer(&mut self) -> Result<String, RequestError> {
-        names::consumer(self.next()?, Form::Raw)
+        names::consumer(self.next()?, NameForm::Raw)
     }
 }
 

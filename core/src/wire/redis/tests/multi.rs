@@ -73,7 +73,7 @@ fn p21_nothing_runs_of_a_transaction_that_is_given_up() {
 
 #[test]
 fn p13_queued_commands_are_limited_and_counted() {
-    let mut codec = RedisCodec::new(Limits { batch_bytes_max: 1 << 20, ..LIMITS }, 7);
+    let mut codec = RedisCodec::new(RequestLimits { batch_bytes_max: 1 << 20, ..LIMITS }, 7);
     let add = words("XADD s * a b");
     assert_eq!(codec.unfinished_bytes(), None);
     decode_with(&mut codec, [&words("MULTI")[..]]);

@@ -2,7 +2,7 @@
 
 use crate::api::OperationId;
 use crate::event::Now;
-use crate::format::backlog::Entry;
+use crate::format::backlog::BacklogEntry;
 use crate::format::journal::{PendingDeadLetter, Reason};
 use crate::format::kept_lease::KeptLease;
 use crate::operation::Consumer;
@@ -128,7 +128,7 @@ impl Pending {
     pub(super) fn stored_due_ms(&self, now: Now) -> i64 {
         match self.state {
             LeaseState::Dying(_) => 0,
-            _ if self.is_promoted && self.deliveries == 0 => Entry::PROMOTED_AT_MS,
+            _ if self.is_promoted && self.deliveries == 0 => BacklogEntry::PROMOTED_AT_MS,
             LeaseState::Ready { due } if due.0 > now.monotonic_ns => {
                 now.wall_ms.saturating_add_unsigned(Instant(now.monotonic_ns).ms_until(due))
             }

@@ -40,7 +40,7 @@ use super::journal::runs;
 use crate::api::OperationId;
 use crate::budget::account::{Account, Reservation};
 use crate::event::Now;
-use crate::format::backlog::Entry;
+use crate::format::backlog::BacklogEntry;
 use crate::format::cancellations::Cancellations;
 use crate::format::journal::{JournalState, OffsetRun, PendingMessage, Reason};
 use crate::format::kept_lease::KeptLease;
@@ -132,7 +132,7 @@ impl LeaseTable {
             if kept.deliveries >= FAILING_DELIVERIES && kept.dying.is_none() {
                 leases.failing.insert(Offset(*offset));
             }
-            let (deliveries, is_promoted) = (kept.deliveries, kept.due_ms == Entry::PROMOTED_AT_MS);
+            let (deliveries, is_promoted) = (kept.deliveries, kept.due_ms == BacklogEntry::PROMOTED_AT_MS);
             leases.insert(Offset(*offset), Pending { deliveries, is_promoted, ..Pending::new(since, state) });
         }
         leases
@@ -220,7 +220,7 @@ impl LeaseTable {
     }
 
     /// Puts the next message, or a pending one, into the backlog.
-    pub(super) fn defer(&mut self, entry: Entry) {
+    pub(super) fn defer(&mut self, entry: BacklogEntry) {
         if entry.offset < self.next.0 {
             self.finish(Offset(entry.offset));
         }

@@ -10,12 +10,12 @@ mod wait;
 
 pub(super) use messages::{FetchRequest, FetchResponse};
 
-use crate::wire::kafka::fetch_set::{FetchSet, NamedPartitions, Position, Slot, TopicKey};
+use crate::wire::kafka::fetch_set::{FetchPosition, FetchSet, FetchSlot, NamedPartitions, TopicKey};
 use crate::wire::kafka::prelude::*;
 use crate::wire::kafka::transactions::isolation;
 use core::mem;
 use messages::{FetchTopic, TOPIC_IDS_FROM};
-use respond::Plan;
+use respond::ResponseLayout;
 
 pub(super) const API: Api =
     Api { key: 1, versions: 4..=13, flexible_from: Some(12), handle: |exchange| Box::pin(handle(exchange)) };
@@ -51,7 +51,7 @@ async fn fetch(exchange: &mut Exchange, request: FetchRequest) -> Result<(), i16
     }
     // A consumer that closes waits for this response.
     let only_closes = session_id != 0 && set.len() == 0;
-    let mut plan = Plan {
+    let mut plan = ResponseLayout {
         session_id: context.session.as_ref().map_or(0, |session| session.id),
         named,
         min_bytes: if max_wait_ms > 0 && !only_closes { min_bytes.max(0) as usize } else { 0 },
@@ -75,7 +75,7 @@ async fn apply(
     set: &mut FetchSet,
     mut request: FetchRequest,
     is_incremental: bool,
-) -> Option<Vec<Slot>> {
+) -> Option<Vec<FetchSlot>> {
     let count = request.topics.iter().map(|topic| topic.partitions.len()).sum();
     let mut named = (!is_incremental).then(|| set.begin_full(count));
     set.set_isolation(isolation(request.isolation_level));
@@ -93,7 +93,7 @@ async fn apply(
     }
     let named = named.map(|named| set.end_full(named));
     exchange.request.release();
-    exchange.kept_bytes = set.memory() + named.as_ref().map_or(0, |slots| slots.capacity() * size_of::<Slot>());
+    exchange.kept_bytes = set.memory() + named.as_ref().map_or(0, |slots| slots.capacity() * size_of::<FetchSlot>());
     named
 }
 
@@ -108,7 +108,7 @@ async fn update(
     for topic in topics {
         let key = set.intern(TopicKey { id: topic.topic_id, name: topic.topic });
         for partition in topic.partitions {
-            let position = Position {
+            let position = FetchPosition {
                 // A negative offset is out of range too.
                 offset: partition.fetch_offset as u64,
                 bytes_max: partition.partition_max_bytes.max(1) as usize,

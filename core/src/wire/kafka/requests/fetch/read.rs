@@ -6,14 +6,14 @@ use crate::format::layout;
 use crate::ordered::OrderedSet;
 use crate::wire::kafka::consumer_offsets;
 use crate::wire::kafka::exchange::{place, topic};
-use crate::wire::kafka::fetch_set::{FetchSet, Marks, Slot};
+use crate::wire::kafka::fetch_set::{FetchMarks, FetchSet, FetchSlot};
 use crate::wire::kafka::prelude::*;
 
 /// The first version whose clients know zstd (KIP-110).
 const ZSTD_FROM: i16 = 10;
 
 /// Makes the partitions active that have changed. If the broker refuses to serve the client, that is all of them.
-pub(super) async fn note_changes(exchange: &Exchange, set: &mut FetchSet) -> Outcome {
+pub(super) async fn note_changes(exchange: &Exchange, set: &mut FetchSet) -> KafkaResult {
     let result = exchange.command(command::AwaitChange { watcher: set.watcher().clone(), wait_ms: 0 }).await;
     set.take_changes();
     result.map(drop).inspect_err(|_| set.forget_all_marks())
@@ -43,10 +43,10 @@ pub(super) async fn resolve_topic_ids(exchange: &Exchange, set: &FetchSet) -> i1
 pub(super) async fn slice(
     exchange: &Exchange,
     set: &mut FetchSet,
-    slot: Slot,
+    slot: FetchSlot,
     offset: u64,
     bytes_max: usize,
-) -> Outcome<Slice> {
+) -> KafkaResult<Slice> {
     set.set_marks(slot, None);
     let entry = &set[slot];
     let topic_id = (exchange.version >= TOPIC_IDS_FROM).then_some(entry.topic.id);
@@ -76,7 +76,7 @@ pub(super) async fn slice(
     if slice.has_commits && is_offsets {
         consumer_offsets::translate(exchange, &mut slice, offset).await?;
     }
-    let marks = Marks {
+    let marks = FetchMarks {
         log_start: slice.start,
         last_stable: slice.stable.max(slice.start),
         high_watermark: slice.visible.max(slice.start),

@@ -4,12 +4,12 @@
 
 use super::messages::{FetchResponse, PartitionResponse, TopicResponse};
 use super::read;
-use super::wait::{Shortfall, Tail};
+use super::wait::{ResponseTail, Shortfall};
 use crate::api::{DeliveryCounter, Slice};
 use crate::budget::meter;
 use crate::ordered::OrderedMap;
 use crate::wire::kafka::encode::{InPlace, Writer};
-use crate::wire::kafka::fetch_set::{FetchEntry, FetchSet, Marks, Slot};
+use crate::wire::kafka::fetch_set::{FetchEntry, FetchMarks, FetchSet, FetchSlot};
 use crate::wire::kafka::prelude::*;
 use crate::wire::kafka::records::{self, EncodedSize, ReadRecords, ResponseLimit};
 use alloc::rc::Rc;
@@ -22,10 +22,10 @@ const PARTITION_BYTES: usize = 42;
 const QUIET_STEP: u64 = 1024;
 
 /// What a response has to be like.
-pub(super) struct Plan {
+pub(super) struct ResponseLayout {
     pub(super) session_id: i32,
     /// The partitions of a full fetch. `None`: it is incremental, and has only those with news for the consumer.
-    pub(super) named: Option<Vec<Slot>>,
+    pub(super) named: Option<Vec<FetchSlot>>,
     pub(super) min_bytes: usize,
     pub(super) max_bytes: usize,
     /// The error code for a topic id whose name the connection does not know.
@@ -33,7 +33,7 @@ pub(super) struct Plan {
 }
 
 /// Writes what the partitions have now. If the fetch has to wait instead, nothing is written.
-pub(super) async fn write(exchange: &mut Exchange, set: &mut FetchSet, plan: &Plan) -> Option<Shortfall> {
+pub(super) async fn write(exchange: &mut Exchange, set: &mut FetchSet, plan: &ResponseLayout) -> Option<Shortfall> {
     let active = if plan.named.is_none() { set.active_in_order() } else { Vec::new() };
     let slots = plan.named.as_ref().unwrap_or(&active);
     let topics = Vec::from_iter(slots.chunk_by(|a, b| Rc::ptr_eq(&set[*a].topic, &set[*b].topic)));
@@ -77,7 +77,7 @@ pub(super) async fn write(exchange: &mut Exchange, set: &mut FetchSet, plan: &Pl
 
 /// A response that may still be dropped for a later one.
 struct Draft<'a> {
-    plan: &'a Plan,
+    plan: &'a ResponseLayout,
     /// The bytes that batches may take, and that they have taken.
     limit: usize,
     used: usize,
@@ -85,21 +85,21 @@ struct Draft<'a> {
     /// How many quiet partitions it has.
     quiet: u64,
     /// `None`: it is to be sent now.
-    tails: Option<OrderedMap<Slot, Tail>>,
+    tails: Option<OrderedMap<FetchSlot, ResponseTail>>,
     /// The active partitions that it has.
-    reported: Vec<Slot>,
-    deliveries: Vec<Delivery>,
+    reported: Vec<FetchSlot>,
+    deliveries: Vec<PartitionBatches>,
 }
 
 /// A partition that has batches in a response.
-struct Delivery {
-    slot: Slot,
+struct PartitionBatches {
+    slot: FetchSlot,
     counter: DeliveryCounter,
     records: u64,
 }
 
 impl Draft<'_> {
-    async fn write_topic(&mut self, exchange: &mut Exchange, set: &mut FetchSet, slots: &[Slot]) {
+    async fn write_topic(&mut self, exchange: &mut Exchange, set: &mut FetchSet, slots: &[FetchSlot]) {
         let topic = &set[slots[0]].topic;
         let partitions = Streamed::new(slots.len());
         exchange.response.write(&TopicResponse { topic: &topic.name, topic_id: topic.id, partitions });
@@ -122,7 +122,7 @@ impl Draft<'_> {
     }
 
     /// Returns the size of the partition's batches.
-    async fn write_active(&mut self, exchange: &mut Exchange, set: &mut FetchSet, slot: Slot) -> usize {
+    async fn write_active(&mut self, exchange: &mut Exchange, set: &mut FetchSet, slot: FetchSlot) -> usize {
         let FetchEntry { position, marks, .. } = set[slot];
         let room = ResponseLimit {
             bytes: position.bytes_max.min(self.limit.saturating_sub(self.used)),
@@ -150,7 +150,7 @@ impl Draft<'_> {
         &mut self,
         exchange: &mut Exchange,
         entry: &FetchEntry,
-        slot: Slot,
+        slot: FetchSlot,
         slice: &mut Slice,
         room: ResponseLimit,
     ) -> usize {
@@ -179,13 +179,13 @@ impl Draft<'_> {
         self.used += cost.max(slice.unfiltered_bytes as usize);
         if bytes > 0 {
             self.has_batch = true;
-            self.deliveries.push(Delivery { slot, counter: slice.delivered.clone(), records });
+            self.deliveries.push(PartitionBatches { slot, counter: slice.delivered.clone(), records });
         }
         if self.used >= self.plan.min_bytes || !reaches_end {
             self.tails = None;
         }
         if let Some(tails) = self.tails.as_mut().filter(|_| slice.next > offset) {
-            tails.insert(slot, Tail { next_offset: slice.next, room_bytes: room.bytes.saturating_sub(bytes) });
+            tails.insert(slot, ResponseTail { next_offset: slice.next, room_bytes: room.bytes.saturating_sub(bytes) });
         }
         bytes
     }
@@ -206,7 +206,7 @@ impl Draft<'_> {
         for slot in self.reported {
             set.mark_reported(slot);
         }
-        for Delivery { slot, counter, records } in self.deliveries {
+        for PartitionBatches { slot, counter, records } in self.deliveries {
             counter.add(records);
             // In a session the client can't change the order, and a busy partition must not starve the others.
             if self.plan.named.is_none() {
@@ -220,7 +220,7 @@ impl Draft<'_> {
 #[derive(Clone, Copy)]
 struct PartitionHead {
     index: i32,
-    marks: Option<Marks>,
+    marks: Option<FetchMarks>,
 }
 
 impl PartitionHead {

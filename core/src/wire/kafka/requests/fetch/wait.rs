@@ -4,7 +4,7 @@ use super::read;
 use crate::api::command;
 use crate::budget::meter;
 use crate::ordered::OrderedMap;
-use crate::wire::kafka::fetch_set::{FetchSet, Slot};
+use crate::wire::kafka::fetch_set::{FetchSet, FetchSlot};
 use crate::wire::kafka::prelude::*;
 use crate::wire::kafka::records::{self, ResponseLimit};
 
@@ -13,12 +13,12 @@ pub(super) struct Shortfall {
     pub(super) bytes: usize,
     pub(super) wanted_bytes: usize,
     /// For the partitions whose records are counted in `bytes`.
-    pub(super) tails: OrderedMap<Slot, Tail>,
+    pub(super) tails: OrderedMap<FetchSlot, ResponseTail>,
 }
 
 /// The end of what a partition has for a response.
 #[derive(Clone, Copy)]
-pub(super) struct Tail {
+pub(super) struct ResponseTail {
     pub(super) next_offset: u64,
     /// How many more bytes fit.
     pub(super) room_bytes: usize,
@@ -49,9 +49,9 @@ pub(super) async fn wait_for_bytes(
 }
 
 /// Counts the new records of a partition that has changed.
-async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: Slot, shortfall: &mut Shortfall) -> bool {
+async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: FetchSlot, shortfall: &mut Shortfall) -> bool {
     let position = set[slot].position;
-    let untouched = Tail { next_offset: position.offset, room_bytes: position.bytes_max };
+    let untouched = ResponseTail { next_offset: position.offset, room_bytes: position.bytes_max };
     let tail = shortfall.tails.get(&slot).copied().unwrap_or(untouched);
     // That is the default of clients. Any record is enough then, so none has to be read.
     let lacks_one_byte = shortfall.wanted_bytes - shortfall.bytes == 1;
@@ -60,7 +60,7 @@ async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: Slot, sho
     let read = records::ReadRecords::take_from(&mut slice);
     let encoded = records::encode(&mut Vec::new(), &read, tail.next_offset, room, exchange.version);
     let room_bytes = tail.room_bytes.saturating_sub(encoded.bytes);
-    shortfall.tails.insert(slot, Tail { next_offset: slice.next, room_bytes });
+    shortfall.tails.insert(slot, ResponseTail { next_offset: slice.next, room_bytes });
     shortfall.bytes += encoded.bytes;
     shortfall.wanted_bytes = shortfall.wanted_bytes.min(slice.reply_bytes_max as usize);
     drop(slice);
