@@ -312,7 +312,7 @@ pub(crate) struct Copies {
     /// The same for somebody to whom the relay log is of no use.
     store_awaited: u64,
     pub(crate) relay: Relay,
-    /// Replies may go before the store has their changes (`direct.rs`).
+    /// Replies may go before the store has their changes (`direct/pacing.rs`).
     relay_may_lead: bool,
     /// The replies that wait for the copies, ordered by stream position.
     replies: VecDeque<HeldReply>,

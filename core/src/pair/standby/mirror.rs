@@ -32,13 +32,13 @@ impl UploadProgress {
 #[derive(Default)]
 pub(super) struct MirrorStatus {
     /// `None`: no update has ended.
-    last_update: Option<MirrorUpdate>,
+    last_update: Option<EndedUpdate>,
     /// The mirrored settings files that a later version has written. While there are any, the standby can't take over.
     unreadable: OrderedSet<String>,
 }
 
 #[derive(Default)]
-struct MirrorUpdate {
+struct EndedUpdate {
     begun_at: UploadProgress,
     lost: Vec<String>,
     has_disk_failed: bool,
@@ -49,7 +49,7 @@ impl MirrorStatus {
     pub(super) fn updated(&mut self, begun_at: UploadProgress, result: MirrorResult, succession: &Succession) {
         let MirrorResult { settings, mut lost } = result;
         lost.truncate(LOST_NAMED_MAX);
-        self.last_update = Some(MirrorUpdate { begun_at, lost, has_disk_failed: false });
+        self.last_update = Some(EndedUpdate { begun_at, lost, has_disk_failed: false });
         for (path, is_newer) in settings {
             let _ = if is_newer { self.unreadable.insert(path) } else { self.unreadable.remove(&path) };
         }
@@ -58,7 +58,7 @@ impl MirrorStatus {
 
     /// An update has failed on this machine's disk.
     pub(super) fn disk_failed(&mut self) {
-        self.last_update = Some(MirrorUpdate { has_disk_failed: true, ..MirrorUpdate::default() });
+        self.last_update = Some(EndedUpdate { has_disk_failed: true, ..EndedUpdate::default() });
     }
 
     /// The store belongs to another primary now.

@@ -36,13 +36,12 @@ pub(in crate::partition::queue) use job::Delivery;
 pub(super) use leases::{EndedLease, TimedOut};
 pub(in crate::partition::queue) use taking::{QueueLimits, Reader, TakenMessage};
 
-use super::journal::runs;
 use crate::api::OperationId;
 use crate::budget::account::{Account, Reservation};
 use crate::event::Now;
 use crate::format::backlog::BacklogEntry;
 use crate::format::cancellations::Cancellations;
-use crate::format::journal::{JournalState, OffsetRun, PendingMessage, Reason};
+use crate::format::journal::{self, JournalState, OffsetRun, PendingMessage, Reason};
 use crate::format::kept_lease::KeptLease;
 use crate::format::queue_state::{ENTRY_BYTES, QueueState};
 use crate::operation::Consumer;
@@ -304,7 +303,7 @@ impl LeaseTable {
         for offset in &lost {
             self.finish(*offset);
         }
-        let mut gone = runs(&lost);
+        let mut gone = journal::runs(lost.iter().map(|offset| offset.0));
         if offsets.contains(&self.next) {
             gone.extend(self.skip_to(offsets.end));
         }
