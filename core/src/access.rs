@@ -420,8 +420,11 @@ nobody $argon2id$third
 
     #[test]
     fn nothing_secret_is_in_the_debug_output() {
-        let shown = format!("{:?}", Users::parse(FILE));
-        assert!(shown.contains("anna") && !shown.contains("argon2id") && !shown.contains("hash\""), "{shown}");
+        let rendered = format!("{:?}", Users::parse(FILE));
+        assert!(
+            rendered.contains("anna") && !rendered.contains("argon2id") && !rendered.contains("hash\""),
+            "{rendered}"
+        );
     }
 
     #[test]

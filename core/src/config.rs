@@ -380,20 +380,20 @@ impl Config {
     /// How many bytes of records the commit log may have.
     pub(crate) fn commit_log_limit(&self) -> u64 {
         const FOR_TRANSACTIONS: u64 = 4 << 20;
-        let wanted = if self.commit_log_bytes == 0 { FOR_TRANSACTIONS } else { self.commit_log_bytes };
-        if self.memory_bytes == 0 { wanted } else { wanted.min(self.memory_bytes / 4) }
+        let requested = if self.commit_log_bytes == 0 { FOR_TRANSACTIONS } else { self.commit_log_bytes };
+        if self.memory_bytes == 0 { requested } else { requested.min(self.memory_bytes / 4) }
     }
 
-    /// Takes over from `wanted` what may change while the broker runs.
-    pub fn reload(&self, wanted: &Config) -> Reload {
+    /// Takes over from `requested` what may change while the broker runs.
+    pub fn reload(&self, requested: &Config) -> Reload {
         let mut reload = Reload { config: self.clone(), changed: Vec::new(), kept: Vec::new() };
-        reload.config.topic_defaults = wanted.topic_defaults;
-        reload.config.users = wanted.users.clone();
-        reload.config.process = wanted.process.clone();
-        for row in ROWS.iter().filter(|row| (row.get)(self) != (row.get)(wanted)) {
+        reload.config.topic_defaults = requested.topic_defaults;
+        reload.config.users = requested.users.clone();
+        reload.config.process = requested.process.clone();
+        for row in ROWS.iter().filter(|row| (row.get)(self) != (row.get)(requested)) {
             match row.at_reload {
                 Applied => {
-                    (row.set)(&mut reload.config, (row.get)(wanted));
+                    (row.set)(&mut reload.config, (row.get)(requested));
                     reload.changed.push(row.name);
                 }
                 NeedsRestart(_) => reload.kept.push(row.name),
@@ -401,11 +401,11 @@ impl Config {
         }
         for row in SETTINGS {
             let value = |config: &Config| config.topic_defaults.get(row.setting).unwrap_or(row.default);
-            if value(self) != value(wanted) {
+            if value(self) != value(requested) {
                 reload.changed.push(row.name);
             }
         }
-        if self.users != wanted.users {
+        if self.users != requested.users {
             reload.changed.push("users");
         }
         reload
@@ -462,8 +462,8 @@ mod tests {
             (|config| config.fetch_wait_ms_max = 86_400_001, "max-fetch-wait must be 0ms to 1d, not 86400001ms"),
             (|config| config.total_capacity_bytes = 2 << 50, "total-capacity must be 0 to 1PiB, not 2PiB"),
         ];
-        for (change, sentence) in changes {
-            assert_eq!(refused(change).as_deref(), Some(sentence));
+        for (change, message) in changes {
+            assert_eq!(refused(change).as_deref(), Some(message));
         }
     }
 
@@ -473,15 +473,15 @@ mod tests {
         let was = Config::default();
         for row in ROWS {
             for value in [*row.range.start(), *row.range.end()] {
-                let mut wanted = was.clone();
-                (row.set)(&mut wanted, value);
-                assert_eq!((row.get)(&wanted), value, "{}", row.name);
+                let mut requested = was.clone();
+                (row.set)(&mut requested, value);
+                assert_eq!((row.get)(&requested), value, "{}", row.name);
                 let (config, changed, kept) = match row.at_reload {
-                    _ if wanted == was => (&was, Vec::new(), Vec::new()),
-                    Applied => (&wanted, Vec::from([row.name]), Vec::new()),
+                    _ if requested == was => (&was, Vec::new(), Vec::new()),
+                    Applied => (&requested, Vec::from([row.name]), Vec::new()),
                     NeedsRestart(_) => (&was, Vec::new(), Vec::from([row.name])),
                 };
-                assert_eq!(was.reload(&wanted), Reload { config: config.clone(), changed, kept });
+                assert_eq!(was.reload(&requested), Reload { config: config.clone(), changed, kept });
             }
         }
     }
@@ -489,12 +489,12 @@ mod tests {
     #[test]
     fn a_reload_takes_what_may_change_and_names_the_rest() {
         let was = Config::default();
-        let mut wanted = Config { producers_max: 5, publish_batch_bytes_max: 5, pad_forces: 4096, ..was.clone() };
-        wanted.topic_defaults.set(Setting::RetainMs, Some(5));
-        let reload = was.reload(&wanted);
+        let mut requested = Config { producers_max: 5, publish_batch_bytes_max: 5, pad_forces: 4096, ..was.clone() };
+        requested.topic_defaults.set(Setting::RetainMs, Some(5));
+        let reload = was.reload(&requested);
         assert_eq!(reload.changed, ["max-producers", "retain-ms"]);
         assert_eq!(reload.kept, ["pad-forces", "max-publish-batch"]);
-        assert_eq!(reload.config, Config { producers_max: 5, topic_defaults: wanted.topic_defaults, ..was });
+        assert_eq!(reload.config, Config { producers_max: 5, topic_defaults: requested.topic_defaults, ..was });
     }
 
     #[test]
@@ -505,8 +505,8 @@ mod tests {
             assert_eq!(alone.as_deref(), (size > 0).then_some("pad-forces needs group-commit on"));
         }
         for size in [1, 511, 513, 3072] {
-            let sentence = format!("pad-forces must be off or a power of two from 512 to 16KiB, not {size}");
-            assert_eq!(refused(|config| config.pad_forces = size), Some(sentence));
+            let message = format!("pad-forces must be off or a power of two from 512 to 16KiB, not {size}");
+            assert_eq!(refused(|config| config.pad_forces = size), Some(message));
         }
     }
 }

@@ -113,18 +113,18 @@ impl fmt::Display for Code {
 
 /// The one way to refuse a request: what is wrong, and a sentence that says what to do about it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{} {sentence}", .kind.code())]
+#[error("{} {message}", .kind.code())]
 pub(crate) struct RequestError {
     pub(crate) kind: ErrorKind,
     /// The part of a transaction that was refused, counted from 1.
     pub(crate) part: Option<u32>,
     /// For people; one line.
-    pub(crate) sentence: String,
+    pub(crate) message: String,
 }
 
 impl RequestError {
-    pub(crate) fn new(kind: impl Into<ErrorKind>, sentence: impl Into<String>) -> RequestError {
-        RequestError { kind: kind.into(), part: None, sentence: sentence.into() }
+    pub(crate) fn new(kind: impl Into<ErrorKind>, message: impl Into<String>) -> RequestError {
+        RequestError { kind: kind.into(), part: None, message: message.into() }
     }
 
     pub(crate) fn invalid_config(reason: String) -> RequestError {

@@ -212,7 +212,7 @@ mod tests {
 
     #[test]
     fn numbers_are_shown_in_the_largest_unit_without_a_fraction() {
-        for (unit, value, shown) in [
+        for (unit, value, rendered) in [
             (Unit::Bytes, 0, "0"),
             (Unit::Bytes, 1000, "1000"),
             (Unit::Bytes, 1536 << 20, "1536MiB"),
@@ -222,7 +222,7 @@ mod tests {
             (AGE, 0, "off"),
             (AGE, 7 * 86_400_000, "7d"),
         ] {
-            assert_eq!(unit.show(value), shown);
+            assert_eq!(unit.show(value), rendered);
         }
         assert_eq!(BYTES.check(&(0..=1 << 50), 2 << 50), Err("must be 0 to 1PiB".into()));
     }
@@ -238,9 +238,9 @@ mod tests {
             }
             assert!(row.parse(&format!("{}", row.max + 1)).is_err());
         }
-        let sentence = |name: &str, text: &str| Definition::named(name).expect("a setting").parse(text).unwrap_err();
-        assert_eq!(sentence("on-full", "drop"), "must be reject or drop-oldest, not drop");
-        assert_eq!(sentence("flush-messages", "1000001"), "must be a whole number from 0 to 1000000, not 1000001");
+        let message = |name: &str, text: &str| Definition::named(name).expect("a setting").parse(text).unwrap_err();
+        assert_eq!(message("on-full", "drop"), "must be reject or drop-oldest, not drop");
+        assert_eq!(message("flush-messages", "1000001"), "must be a whole number from 0 to 1000000, not 1000001");
     }
 
     #[test]

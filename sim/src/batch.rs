@@ -3,7 +3,7 @@
 use crate::driver::panics;
 use crate::explore::{self, Preset};
 use crate::mutant::Mutant;
-use crate::tape::{Decider, Leaning, Tape};
+use crate::tape::{Biases, Decider, Tape};
 use crate::verdict::{Finished, Stats, Verdict};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -74,10 +74,10 @@ pub fn record_seed(seed: u64, mutant: Option<Mutant>) -> Finished {
     finished
 }
 
-/// Runs one seed of [`Preset::ONE_DISK`] with biased random decisions (`leaning`), and records its tape.
+/// Runs one seed of [`Preset::ONE_DISK`] with biased random decisions (`biases`), and records its tape.
 /// No action begins after `steps_max` steps.
-pub fn record_leaning(seed: u64, leaning: &Leaning, mutant: Option<Mutant>, steps_max: u64) -> Finished {
-    explore::run_for_steps(Decider::leaning(seed, true, leaning), mutant, steps_max).finished
+pub fn record_biased(seed: u64, biases: &Biases, mutant: Option<Mutant>, steps_max: u64) -> Finished {
+    explore::run_for_steps(Decider::biased(seed, true, biases), mutant, steps_max).finished
 }
 
 /// Runs one seed of a preset, and records its tape.
@@ -113,7 +113,7 @@ fn annotate_tape(finished: &mut Finished, mutant: Option<Mutant>) {
 pub fn silence_panics() {
     let previous_hook = panic::take_hook();
     panic::set_hook(Box::new(move |info| {
-        if !panics::note(info) {
+        if !panics::record_panic(info) {
             previous_hook(info);
         }
     }));

@@ -352,7 +352,7 @@ impl Mutation {
             self.recovering &= !is_notice(&effect, Notice::Ready);
             let path = path_of(&effect, files);
             let tampering = self.tampering(mutant, &effect, &path);
-            self.note_watermarks(&effect, &path);
+            self.remember_watermarks(&effect, &path);
             let effect = self.changed(mutant, effect, &path, files);
             if tampering == Tampering::AnsweredEarly {
                 self.answered.insert(id);
@@ -435,7 +435,7 @@ impl Mutation {
     }
 
     /// Remembers the watermark files and the log ids, which some mutants need later.
-    fn note_watermarks(&mut self, effect: &Effect, path: &str) {
+    fn remember_watermarks(&mut self, effect: &Effect, path: &str) {
         match effect {
             Effect::Open { file, path } | Effect::Create { file, path } => {
                 if let Some(dir) = paths::of_watermark(path) {
@@ -505,7 +505,7 @@ impl Mutation {
             Mutant::SkipFirstMessage => without_message(bytes, |_| 0),
             Mutant::SkipLastMessage => without_message(bytes, |count| count - 1),
             Mutant::FlipByteOfDelivery => with_changed_message(bytes),
-            Mutant::RefuseWhatIsStored if is_eighth => refusal(bytes),
+            Mutant::RefuseWhatIsStored if is_eighth => error_reply(bytes),
             _ => None,
         }
     }
@@ -597,7 +597,7 @@ fn with_changed_message(reply: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// A refusal instead of the confirmation of a single message.
-fn refusal(reply: &[u8]) -> Option<Vec<u8>> {
+fn error_reply(reply: &[u8]) -> Option<Vec<u8>> {
     let is_confirmation = reply.starts_with(b"OK ") && reply.iter().filter(|byte| **byte == b'\n').count() == 1;
     is_confirmation.then(|| b"ERR DISK_FULL not really\n".to_vec())
 }

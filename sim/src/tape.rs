@@ -62,7 +62,7 @@ impl Rate {
 
 /// Gives questions that match a pattern a certain answer in some percent of the cases. Otherwise the seed decides.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Lean {
+pub struct Bias {
     /// A part of the question; `*` stands for any words.
     pub question: &'static str,
     /// The beginning of the answer.
@@ -72,22 +72,22 @@ pub struct Lean {
 }
 
 /// What the hunt for a planted bug draws more often than a plain seed does. A plain seed could draw every one of these runs, too.
-pub type Leaning = Vec<Lean>;
+pub type Biases = Vec<Bias>;
 
 /// Applies a leaning.
 struct BiasedStream {
-    leaning: Leaning,
+    biases: Biases,
     stream: Seeded,
 }
 
 impl BiasedStream {
     /// The answer that the leaning asks for, if it does.
-    fn lean(&mut self, n: usize, words: &str, answer: &dyn Fn(usize) -> String) -> Option<usize> {
-        for lean in &self.leaning {
-            if lean.percent > 0
-                && matches(lean.question, words)
-                && let Some(picked) = (0..n.min(64)).find(|picked| answer(*picked).starts_with(lean.answer))
-                && self.stream.chance(lean.percent, 100)
+    fn bias(&mut self, n: usize, words: &str, answer: &dyn Fn(usize) -> String) -> Option<usize> {
+        for bias in &self.biases {
+            if bias.percent > 0
+                && matches(bias.question, words)
+                && let Some(picked) = (0..n.min(64)).find(|picked| answer(*picked).starts_with(bias.answer))
+                && self.stream.chance(bias.percent, 100)
             {
                 return Some(picked);
             }
@@ -168,7 +168,7 @@ impl fmt::Display for Tape {
 /// Answers all questions of a run.
 pub struct Decider {
     source: AnswerSource,
-    leaner: Option<BiasedStream>,
+    biaser: Option<BiasedStream>,
     record: bool,
     /// How often each question was asked, where words are needed. A repeated question gets a number, so that a tape can tell them
     /// apart.
@@ -191,14 +191,14 @@ impl Decider {
     pub fn seeded(seed: u64, record: bool) -> Decider {
         let streams = std::array::from_fn(|stream| Seeded::new(seed, stream as u64 + 1));
         let source = AnswerSource::Seed(Box::new(streams));
-        Decider { source, leaner: None, record, asked: BTreeMap::new(), taken: Vec::new() }
+        Decider { source, biaser: None, record, asked: BTreeMap::new(), taken: Vec::new() }
     }
 
     /// Draws the answers from a seed and a leaning.
-    pub fn leaning(seed: u64, record: bool, leaning: &Leaning) -> Decider {
+    pub fn biased(seed: u64, record: bool, biases: &Biases) -> Decider {
         let stream = Seeded::new(seed, CONCERNS as u64 + 1);
-        let leaner = Some(BiasedStream { leaning: leaning.clone(), stream });
-        Decider { leaner, ..Decider::seeded(seed, record) }
+        let biaser = Some(BiasedStream { biases: biases.clone(), stream });
+        Decider { biaser, ..Decider::seeded(seed, record) }
     }
 
     /// Answers from a tape, and harmlessly where the tape has no line.
@@ -206,7 +206,7 @@ impl Decider {
         let written =
             |line: &TapeLine| (line.question.clone(), RecordedAnswer { answer: line.answer.clone(), met: false });
         let source = AnswerSource::Tape(tape.lines.iter().map(written).collect());
-        Decider { source, leaner: None, record: true, asked: BTreeMap::new(), taken: Vec::new() }
+        Decider { source, biaser: None, record: true, asked: BTreeMap::new(), taken: Vec::new() }
     }
 
     /// Chooses one of `n` answers. All are equally likely.
@@ -309,9 +309,9 @@ impl Decider {
         can_be: &dyn Fn(usize) -> bool,
         draw: impl FnOnce(&mut Seeded) -> usize,
     ) -> usize {
-        let words = if self.record || self.leaner.is_some() { Some(self.number(question)) } else { None };
-        let leant = match (&mut self.leaner, &words) {
-            (Some(leaner), Some(words)) => leaner.lean(n, words, answer).filter(|picked| can_be(*picked)),
+        let words = if self.record || self.biaser.is_some() { Some(self.number(question)) } else { None };
+        let leant = match (&mut self.biaser, &words) {
+            (Some(biaser), Some(words)) => biaser.bias(n, words, answer).filter(|picked| can_be(*picked)),
             _ => None,
         };
         let picked = match &mut self.source {
@@ -416,14 +416,14 @@ mod tests {
 
     #[test]
     fn a_leaning_changes_only_how_often_an_answer_is_drawn() {
-        let leaning = vec![Lean { question: "o*e", answer: "answer 3", percent: 50 }];
-        let answers: Vec<usize> = (0..200).map(|seed| ask(&mut Decider::leaning(seed, false, &leaning))[1]).collect();
+        let biases = vec![Bias { question: "o*e", answer: "answer 3", percent: 50 }];
+        let answers: Vec<usize> = (0..200).map(|seed| ask(&mut Decider::biased(seed, false, &biases))[1]).collect();
         let leant = answers.iter().filter(|answer| **answer == 3).count();
         assert!((60..140).contains(&leant), "{leant} of 200");
         for seed in 0..50 {
-            let mut recorded = Decider::leaning(seed, true, &leaning);
+            let mut recorded = Decider::biased(seed, true, &biases);
             let answers = ask(&mut recorded);
-            assert_eq!(ask(&mut Decider::leaning(seed, false, &leaning)), answers);
+            assert_eq!(ask(&mut Decider::biased(seed, false, &biases)), answers);
             assert_eq!(ask(&mut Decider::replaying(&recorded.take_tape())), answers, "a tape needs no leaning");
         }
         assert!(matches("after * of a", "after force 3 of a") && !matches("a*b*a", "ab"));

@@ -87,7 +87,7 @@ impl Trace {
     }
 
     /// Adds a step.
-    pub fn note(&mut self, at_ns: u64, lane: Lane, text: fmt::Arguments<'_>) {
+    pub fn add_step(&mut self, at_ns: u64, lane: Lane, text: fmt::Arguments<'_>) {
         self.steps += 1;
         self.hash.number(at_ns);
         self.hash.number(lane.number());

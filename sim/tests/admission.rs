@@ -21,18 +21,18 @@ fn full() -> (Harness, ConnectionId) {
 #[test]
 fn p13_a_client_without_a_place_is_refused_in_its_own_protocol() {
     let (mut h, _) = full();
-    let sentence = "1 clients are connected, the most that --max-connections allows; try again later, or raise it";
+    let message = "1 clients are connected, the most that --max-connections allows; try again later, or raise it";
     // Redis's clients know these words, and try again. Kafka's do that when the connection is closed.
-    let of_redis = format!("-ERR max number of clients reached: {sentence}\r\n");
-    for (first, refusal) in [
-        (b"PING\n".to_vec(), format!("ERR TOO_MANY_CONNECTIONS {sentence}\n")),
+    let of_redis = format!("-ERR max number of clients reached: {message}\r\n");
+    for (first, error) in [
+        (b"PING\n".to_vec(), format!("ERR TOO_MANY_CONNECTIONS {message}\n")),
         (b"*1\r\n$4\r\nPING\r\n".to_vec(), of_redis.clone()),
         (b"XLEN default\r\n".to_vec(), of_redis),
         (request("ApiVersions", &json!({})), String::new()),
     ] {
         let client = h.connect();
         h.advance_ms(3000);
-        assert_eq!((h.ask(client, &first), h.is_connected(client)), (refusal, false));
+        assert_eq!((h.ask(client, &first), h.is_connected(client)), (error, false));
     }
 }
 
@@ -75,7 +75,7 @@ fn publish(bytes: usize) -> Vec<u8> {
 #[test]
 fn p13_before_the_sign_in_a_request_is_small_in_every_protocol() {
     let (mut h, long) = (with_a_producer(0), "x".repeat(20_000));
-    for (bytes, refusal) in [
+    for (bytes, error) in [
         (publish(20_000), "ERR DENIED sign in first"),
         (format!("*2\r\n$4\r\nECHO\r\n$20000\r\n{long}\r\n").into_bytes(), "-DENIED sign in first"),
         (request("FindCoordinator", &json!({"keys": [long]})), ""),
@@ -83,7 +83,7 @@ fn p13_before_the_sign_in_a_request_is_small_in_every_protocol() {
         for sent in [bytes.len(), bytes.len() - 1] {
             let client = h.connect();
             let told = h.ask(client, &bytes[..sent]);
-            assert!(told.starts_with(refusal) && told.is_empty() == refusal.is_empty(), "{told:.80}");
+            assert!(told.starts_with(error) && told.is_empty() == error.is_empty(), "{told:.80}");
             assert!(!h.is_connected(client));
         }
     }

@@ -84,7 +84,7 @@ fn readers_can_start_and_end_within_a_batch() {
             h.ask(c, b"PUB DURABLE zero\n");
             assert_eq!(h.ask(c, &pubb("DURABLE", &refs(&messages))), "OK 1 DURABLE 20\n");
             h.ask(c, b"PUB DURABLE last\n");
-            let shown = |from: usize, to: usize| {
+            let rendered = |from: usize, to: usize| {
                 let lines: Vec<String> = (from..to)
                     .map(|n| match n {
                         0 => "MSG 0 zero\n".to_owned(),
@@ -97,16 +97,16 @@ fn readers_can_start_and_end_within_a_batch() {
             for from in 0..22 {
                 for max in [1, 2, 7, 100] {
                     let to = (from + max).min(22);
-                    assert_eq!(h.ask(c, format!("READ {from} {max}\n").as_bytes()), shown(from, to), "{from} {max}");
+                    assert_eq!(h.ask(c, format!("READ {from} {max}\n").as_bytes()), rendered(from, to), "{from} {max}");
                 }
             }
             // The group continues in the middle of the batch, with its hint and without one.
-            assert_eq!(h.ask(c, b"FETCH g 5 0\nFETCH g 5 0\n"), shown(0, 5) + &shown(5, 10));
+            assert_eq!(h.ask(c, b"FETCH g 5 0\nFETCH g 5 0\n"), rendered(0, 5) + &rendered(5, 10));
             assert_eq!(h.ask(c, b"ACK g 7\n"), "ACKED 8\n");
             h.kill_and_restart(Config { recent_bytes, segment_bytes, ..plain() });
             let c = h.connect();
-            assert_eq!(h.ask(c, b"FETCH g 100 0\n"), shown(8, 22));
-            assert_eq!(h.ask(c, b"SEEK g 13\nFETCH g 2 0\n"), format!("SOUGHT 13\n{}", shown(13, 15)));
+            assert_eq!(h.ask(c, b"FETCH g 100 0\n"), rendered(8, 22));
+            assert_eq!(h.ask(c, b"SEEK g 13\nFETCH g 2 0\n"), format!("SOUGHT 13\n{}", rendered(13, 15)));
             let time = h.ask(c, b"READ 9 1 META\n");
             assert!(time.starts_with("MSGX 9 9 time=17"), "{time}");
         }

@@ -17,8 +17,8 @@ fn asking(h: &mut Harness) -> ConnectionId {
 fn assert_refused(h: &mut Harness, request: &str, code: &str, fields: &str) {
     let (new, released) = (asking(h), h.connect());
     let reply = h.ask(released, request.as_bytes());
-    let sentence = reply.strip_prefix(&format!("ERR {code} ")).unwrap_or_else(|| panic!("{request}: {reply}"));
-    assert_eq!(h.ask(new, request.as_bytes()), format!("ERR {code};{fields} {sentence}"));
+    let message = reply.strip_prefix(&format!("ERR {code} ")).unwrap_or_else(|| panic!("{request}: {reply}"));
+    assert_eq!(h.ask(new, request.as_bytes()), format!("ERR {code};{fields} {message}"));
 }
 
 fn transaction(parts: &str) -> String {

@@ -41,11 +41,11 @@ fn fill(k: &mut Kafka, words: &str) {
 
 /// The offset and the letter of each record with a key.
 fn left(k: &mut Kafka) -> String {
-    let shown = |(offset, record): (i64, Record)| {
+    let rendered = |(offset, record): (i64, Record)| {
         let key = String::from_utf8(record.key?).unwrap();
         Some(format!("{offset}{}", if record.value.is_some() { key } else { key.to_uppercase() }))
     };
-    k.read(C, 0).into_iter().filter_map(shown).collect::<Vec<_>>().join(" ")
+    k.read(C, 0).into_iter().filter_map(rendered).collect::<Vec<_>>().join(" ")
 }
 
 #[test]

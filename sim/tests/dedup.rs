@@ -45,11 +45,11 @@ fn p16_a_repeated_publish_is_stored_once() {
         h.kill_and_restart(plain());
     }
     let c = h.connect();
-    let shown = h.ask(c, b"READ 3 2 META\n");
+    let rendered = h.ask(c, b"READ 3 2 META\n");
     let words = |offset: &str| {
-        shown.lines().find(|line| line.starts_with(&format!("MSGX {offset} "))).expect("the message").to_owned()
+        rendered.lines().find(|line| line.starts_with(&format!("MSGX {offset} "))).expect("the message").to_owned()
     };
-    assert!(words("3").ends_with(" id=7:9") && !words("4").contains("id="), "{shown}");
+    assert!(words("3").ends_with(" id=7:9") && !words("4").contains("id="), "{rendered}");
     // Other topics don't know the id.
     h.ask(c, b"CREATE @t\n");
     assert_eq!(h.ask(c, b"PUBN @t DURABLE 1 id=7:1\na\n"), "OK 0 DURABLE\n");

@@ -162,13 +162,13 @@ impl Trial {
         if told.contains("unknown-format") || told.contains("has format ") {
             let asks = match &repaired {
                 Ok(repair) => repair.questions.iter().any(|question| question.contains("format = 1")),
-                Err(sentence) => sentence.contains("format = 1"),
+                Err(message) => message.contains("format = 1"),
             };
             assert!(asks, "{at}: {repaired:?}");
             disk.put(path, self.whole.file(path).unwrap());
             repaired = run_tool(repairer_that_aborts(None, in_place()), &mut disk);
         }
-        let repaired = repaired.unwrap_or_else(|sentence| panic!("{at}: {sentence}"));
+        let repaired = repaired.unwrap_or_else(|message| panic!("{at}: {message}"));
         assert_eq!(repaired.questions, [""; 0], "{at}");
         let mut h = Harness::with_disk(config(), disk);
         h.start();

@@ -10,8 +10,8 @@ fn fail_a_job(k: &mut Kafka, log: &str) {
     k.expect(&format!("RESERVE @{log} q 1 0 9000"), "…END 1");
 }
 
-fn topics(k: &mut Kafka, wanted: Value) -> Vec<Value> {
-    k.call("Metadata", json!({"topics": wanted})).list("topics").to_vec()
+fn topics(k: &mut Kafka, requested: Value) -> Vec<Value> {
+    k.call("Metadata", json!({"topics": requested})).list("topics").to_vec()
 }
 
 /// How many letters each partition of `t.dead` has.

@@ -475,8 +475,8 @@ fn p13_many_ids_leave_memory_to_others_and_expire_early() {
     let mut config = Config::from(Config { memory_bytes: 1 << 20, ..plain() });
     config.transaction_timeout_ms_max = TIMEOUT_MS;
     let (mut k, producer) = with_open(config);
-    let refusal = (0..300).find_map(|number| k.txn_try_init(&format!("{number:01000}"), 1000).err());
-    assert_eq!(refusal, Some(COORDINATOR_NOT_AVAILABLE));
+    let error = (0..300).find_map(|number| k.txn_try_init(&format!("{number:01000}"), 1000).err());
+    assert_eq!(error, Some(COORDINATOR_NOT_AVAILABLE));
     k.expect("CREATE @c", "CREATED c");
     assert_eq!(k.txn_end(&producer, COMMIT), 0);
     k.h.advance_ms(TIMEOUT_MS + 1000);

@@ -36,7 +36,7 @@ pub(crate) fn letters(keys: &str) -> Vec<Record> {
 }
 
 /// The offset and the letter of each record with a key.
-pub(crate) fn shown(records: Vec<(i64, Record)>) -> String {
+pub(crate) fn rendered(records: Vec<(i64, Record)>) -> String {
     let mut words = Vec::new();
     for (offset, record) in records {
         let Some(key) = record.key.map(|key| String::from_utf8(key).unwrap()) else { continue };
@@ -46,7 +46,7 @@ pub(crate) fn shown(records: Vec<(i64, Record)>) -> String {
 }
 
 fn committed(k: &mut Kafka) -> String {
-    shown(k.read_committed(C, 0))
+    rendered(k.read_committed(C, 0))
 }
 
 /// Closes the segment. That takes two offsets, whose records have no key.
@@ -102,7 +102,7 @@ fn p24_only_committed_records_replace_others_and_then_need_no_marker() {
     close_segment(&mut k);
     k.h.advance_ms(5000);
     assert_eq!(committed(&mut k), "0a 1b 8c");
-    assert_eq!((shown(k.read(C, 0)), k.markers(C)), ("0a 1b 8c".into(), vec![]));
+    assert_eq!((rendered(k.read(C, 0)), k.markers(C)), ("0a 1b 8c".into(), vec![]));
     assert_eq!(committed(&mut k.restored()), "0a 1b 8c");
     k.restart();
     assert_eq!(k.txn(&mut producer, C, &letters("e"), COMMIT), 13, "the producer's sequence goes on");
@@ -118,10 +118,10 @@ fn p24_compaction_waits_for_an_open_transaction() {
         k.txn_append(&mut producer, C, &letters("a"));
         close_segment(&mut k);
         k.h.advance_ms(5000);
-        assert_eq!(shown(k.read(C, 0)), "0a 3a");
+        assert_eq!(rendered(k.read(C, 0)), "0a 3a");
         assert_eq!(k.txn_end(&producer, outcome), 0);
         k.h.advance_ms(5000);
-        assert_eq!(shown(k.read(C, 0)), expected);
+        assert_eq!(rendered(k.read(C, 0)), expected);
     }
 }
 
@@ -166,7 +166,7 @@ fn p24_packing_keeps_the_marker_of_records_in_an_earlier_segment() {
         assert_eq!(k.h.ask(worker, format!("CONFIRM @c work {offset}\n").as_bytes()), "CONFIRMED 1\n");
     }
     k.h.advance_ms(10_000);
-    assert_eq!((shown(k.read(C, 0)), k.markers(C)), ("0a".into(), vec![(3, COMMIT)]));
+    assert_eq!((rendered(k.read(C, 0)), k.markers(C)), ("0a".into(), vec![(3, COMMIT)]));
     assert_eq!(committed(&mut rebuilt(k)), "0a");
 }
 
@@ -260,7 +260,7 @@ fn p24_what_a_repair_cannot_decide_is_reported_and_not_committed_by_the_next_mar
         assert_eq!(about_transactions(&repair), ["transaction-undecided"]);
         let mut k = Kafka::on(disk, config());
         k.h.advance_ms(1000);
-        assert_eq!((committed(&mut k), shown(k.read(C, 0))), ("4b".into(), "0a 4b".into()));
+        assert_eq!((committed(&mut k), rendered(k.read(C, 0))), ("4b".into(), "0a 4b".into()));
     }
 }
 

@@ -111,7 +111,7 @@ fn run(config: &Config, ops: &[Op], clean: bool) -> (NaiveDisk, Left) {
             }
             Op::Wait { ms } => h.advance_ms(ms),
             Op::Restart => {
-                note_replies(&mut left, &h.replies(producer));
+                record_replies(&mut left, &h.replies(producer));
                 h.kill_and_restart(config.clone());
                 assert_eq!(h.halted, None);
                 let end = read_all(&mut h).lines().count();
@@ -126,16 +126,16 @@ fn run(config: &Config, ops: &[Op], clean: bool) -> (NaiveDisk, Left) {
     if clean {
         h.release();
         h.run();
-        note_replies(&mut left, &h.replies(producer));
+        record_replies(&mut left, &h.replies(producer));
         h.stop();
         assert!(h.stopped);
     }
-    note_replies(&mut left, &h.replies(producer));
+    record_replies(&mut left, &h.replies(producer));
     h.kill(config.clone());
     (h.disk, left)
 }
 
-fn note_replies(left: &mut Left, replies: &str) {
+fn record_replies(left: &mut Left, replies: &str) {
     for line in replies.lines() {
         let words: Vec<&str> = line.split(' ').collect();
         assert_eq!(words[0], "OK", "{line}");

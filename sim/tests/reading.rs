@@ -390,7 +390,7 @@ fn p7_missing_messages_are_an_error_although_all_checksums_fit() {
     };
     // How many messages READ returns, the error that stops it, and where READRAW stops. (The client of a READRAW checks
     // the frames itself.)
-    for (damage, messages, sentence, raw) in [
+    for (damage, messages, message, raw) in [
         (filler, 4, "the segment ends before it, segment 0, position 550", Some(550)),
         (filler_before_others, 2, "a record is missing, segment 0, position 330", None),
         (length, 4, "a record that does not end, segment 0, position 440", Some(440)),
@@ -402,10 +402,10 @@ fn p7_missing_messages_are_an_error_although_all_checksums_fit() {
         h.ask(c, format!("PUB DURABLE {}\n", "v".repeat(81)).repeat(6).as_bytes());
         let salt = salt(&h.disk, "default", 0);
         damage(h.disk.file_mut(&segment(0)), salt);
-        assert_eq!(h.ask(c, b"READ 0 6\n").matches("MSG ").count(), messages, "{sentence}");
+        assert_eq!(h.ask(c, b"READ 0 6\n").matches("MSG ").count(), messages, "{message}");
         let corrupt = format!("ERR CORRUPT offset {messages} of topic default");
         let reply = h.ask(c, format!("READ {messages} 6\n").as_bytes());
-        assert!(reply.starts_with(&corrupt) && reply.contains(sentence), "{reply}");
+        assert!(reply.starts_with(&corrupt) && reply.contains(message), "{reply}");
         let reply = h.ask(c, format!("READRAW {messages} 1000\n").as_bytes());
         match raw {
             Some(at) => assert!(reply.starts_with(&corrupt) && reply.contains(&format!("position {at};")), "{reply}"),

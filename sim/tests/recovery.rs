@@ -117,7 +117,7 @@ fn refused(disk: &NaiveDisk, reason: &str) -> String {
     // The inspector comes to the same conclusion and changes nothing.
     let (findings, inspected) = inspect(disk);
     let findings = findings.expect("findings");
-    assert_eq!(findings.refusal(), Some(HaltKind::Corrupt));
+    assert_eq!(findings.reason_not_to_start(), Some(HaltKind::Corrupt));
     assert_eq!(inspected.files(), disk.files());
     line
 }

@@ -46,7 +46,7 @@ fn served(disk: &NaiveDisk) -> String {
     let mut h = Harness::with_disk(small(), disk.clone());
     h.start();
     assert_eq!(h.halted, None, "{:?}", reports(&h, "RECOVERY"));
-    let shown = |line: &str| match line.strip_prefix("MSG ") {
+    let rendered = |line: &str| match line.strip_prefix("MSG ") {
         Some(message) => {
             let (offset, value) = message.split_once(' ').expect("a value");
             assert_eq!(value, format!("{:03}{}", offset.parse::<u64>().expect("an offset"), &HUNDRED[3..]));
@@ -55,7 +55,7 @@ fn served(disk: &NaiveDisk) -> String {
         None => line.replace("GAP ", "gap:").replace(' ', ".."),
     };
     let read = ask(&mut h, "READ 0 1000\n");
-    let lines: Vec<String> = read.lines().filter(|line| !line.starts_with("END")).map(shown).collect();
+    let lines: Vec<String> = read.lines().filter(|line| !line.starts_with("END")).map(rendered).collect();
     // The log goes on behind everything that clients know.
     assert_eq!(ask(&mut h, "PUB DURABLE next\n").split(' ').next(), Some("OK"));
     h.kill_and_restart(small());
@@ -402,8 +402,8 @@ fn p10_a_repair_ends_at_an_error_and_can_be_repeated() {
             let mut disk = damaged.clone();
             let ended = repair_until(&mut disk, Trouble::Error(at), at).expect("no power loss");
             let is_finished = ended.is_ok();
-            if let Err(sentence) = ended {
-                assert!(sentence.ends_with("; remove the cause, and repeat the command"), "{sentence}");
+            if let Err(message) = ended {
+                assert!(message.ends_with("; remove the cause, and repeat the command"), "{message}");
                 repair_until(&mut disk, Trouble::Never, at).expect("no power loss").expect("no error");
             }
             assert_eq!(served(&files_of(&disk)), expected, "{name}, error at change {at}");
@@ -455,5 +455,5 @@ fn a_search_for_missing_partitions_fails_if_it_cannot_list_the_topics() {
     let (id, list) = effects.pop().expect("it lists the topics");
     let result = h.disk.fail(&list, IoErrorKind::Other);
     let ended = tool.handle(h.now(), Event::Completed { id, result }, &mut effects);
-    assert!(matches!(&ended, Some(Err(sentence)) if sentence.contains("topics")), "{ended:?}");
+    assert!(matches!(&ended, Some(Err(message)) if message.contains("topics")), "{ended:?}");
 }

@@ -70,7 +70,7 @@ fn served(disk: &NaiveDisk) -> String {
     let mut h = Harness::with_disk(config(), disk.clone());
     h.start();
     assert_eq!(h.halted, None, "{:?}", reports(&h, "RECOVERY"));
-    let mut shown = |request: &str| {
+    let mut rendered = |request: &str| {
         let reply = ask(&mut h, request);
         let topic = &request[request.find('@').expect("a topic") + 1..][..1];
         let word = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
@@ -84,7 +84,7 @@ fn served(disk: &NaiveDisk) -> String {
         reply.lines().filter_map(word).collect::<Vec<_>>().join(" ")
     };
     let [a, b, g, q] =
-        ["READ @a 0 100\n", "READ @b 0 100\n", "FETCH @a g 100 0\n", "RESERVE @a q 100 0 1000\n"].map(&mut shown);
+        ["READ @a 0 100\n", "READ @b 0 100\n", "FETCH @a g 100 0\n", "RESERVE @a q 100 0 1000\n"].map(&mut rendered);
     transact(&mut h, "PUB @a DURABLE next\nPUB @b DURABLE next\n");
     h.kill_and_restart(config());
     assert_eq!(h.halted, None, "{:?}", reports(&h, "RECOVERY"));
@@ -196,7 +196,7 @@ fn a_directory_that_was_only_killed_needs_nothing() {
 #[test]
 fn what_is_whole_in_a_topic_or_in_the_commit_log_stays() {
     let whole = killed();
-    let (mut found, mut wanted) = (Vec::new(), Vec::new());
+    let (mut found, mut requested) = (Vec::new(), Vec::new());
     for (name, damage, expected, has_lost_records) in DAMAGES {
         let mut damaged = whole.clone();
         damage(&mut damaged);
@@ -214,9 +214,13 @@ fn what_is_whole_in_a_topic_or_in_the_commit_log_stays() {
             served[..served.find("g: ").expect("the group")].split([' ', ',']).filter(|it| it.starts_with("gap"));
         assert_eq!(lost.collect::<Vec<_>>(), gaps.collect::<Vec<_>>(), "{name}");
         found.push(format!("{name}: {served}, {}", plan.has_lost_records));
-        wanted.push(format!("{name}: {expected}, {has_lost_records}"));
+        requested.push(format!("{name}: {expected}, {has_lost_records}"));
     }
-    assert!(found == wanted, "{:#?}", found.iter().zip(&wanted).filter(|(it, other)| it != other).collect::<Vec<_>>());
+    assert!(
+        found == requested,
+        "{:#?}",
+        found.iter().zip(&requested).filter(|(it, other)| it != other).collect::<Vec<_>>()
+    );
 }
 
 #[test]
@@ -327,5 +331,5 @@ fn p7_a_repair_leaves_no_record_without_entries() {
     h.disk.take_away(&layout::watermark(&layout::topic(COMMIT_LOG)));
     let (mut disk, repair) = repaired(&h.disk, in_place());
     assert!(repair.hurts.iter().any(|hurt| hurt.reason == "group-doubtful"), "{:?}", repair.hurts);
-    assert_eq!(run_tool(Inspector::new(), &mut disk).expect("findings").refusal(), None);
+    assert_eq!(run_tool(Inspector::new(), &mut disk).expect("findings").reason_not_to_start(), None);
 }

@@ -104,7 +104,7 @@ fn p7_a_missing_partition_is_found_and_harms_no_other() {
             has_messages(&mut k, others.clone());
             k.expect(&format!("PUB @t#{index} DURABLE x"), "OK 0 DURABLE");
         }
-        assert_eq!(run_tool(Inspector::new(), &mut disk).unwrap().refusal(), Some(HaltKind::Corrupt));
+        assert_eq!(run_tool(Inspector::new(), &mut disk).unwrap().reason_not_to_start(), Some(HaltKind::Corrupt));
     }
 }
 
@@ -181,7 +181,7 @@ fn an_earlier_directory_is_migrated_and_its_strays_are_kept() {
     let mut k = Kafka::on(legacy(), plain());
     has_messages(&mut k, 0..3);
     let mut after = without(&k.h.disk, DIRS[0]);
-    assert_eq!(run_tool(Inspector::new(), &mut after).unwrap().refusal(), Some(HaltKind::Corrupt));
+    assert_eq!(run_tool(Inspector::new(), &mut after).unwrap().reason_not_to_start(), Some(HaltKind::Corrupt));
 
     let mut k = Kafka::on(without(&legacy(), DIRS[0]), plain());
     assert_eq!(reports(&k.h, "STRAY_PARTITION").len(), 2);
@@ -586,23 +586,23 @@ fn p3_a_paused_queue_on_dead_letters_is_paused_in_the_logs_that_come_later() {
 
 #[test]
 fn p7_a_topic_that_has_vanished_is_damage_until_a_repair_gives_it_up() {
-    let refusal = |mut disk: NaiveDisk| run_tool(Inspector::new(), &mut disk).unwrap().refusal();
+    let error = |mut disk: NaiveDisk| run_tool(Inspector::new(), &mut disk).unwrap().reason_not_to_start();
     let mut k = three();
     k.expect("CREATE @u\nCREATE @gone\nDELETE @gone", "CREATED u | CREATED gone | DELETED gone");
     // An earlier version leaves no record, and the first start makes it.
     let upgraded = Kafka::on(without(&k.h.disk, "topics/.known.tmp"), plain());
     for disk in [&k.h.disk, &upgraded.h.disk] {
-        assert_eq!(refusal(disk.clone()), None);
+        assert_eq!(error(disk.clone()), None);
         for dirs in [&["topics/default"][..], &["topics/u"], &DIRS] {
             let mut rest = disk.clone();
             for dir in dirs {
                 rest = without(&rest, dir);
             }
-            assert_eq!(refusal(rest.clone()), Some(HaltKind::Corrupt), "{dirs:?}");
+            assert_eq!(error(rest.clone()), Some(HaltKind::Corrupt), "{dirs:?}");
             // To serve the others forgets nothing.
             let mut others = Kafka::on(rest, Config { serve_healthy: true, ..plain() });
             others.expect(&format!("PUB @{} DURABLE x", &dirs[0]["topics/".len()..]), "ERR CORRUPT …");
-            assert_eq!(refusal(others.h.disk.clone()), Some(HaltKind::Corrupt), "{dirs:?}");
+            assert_eq!(error(others.h.disk.clone()), Some(HaltKind::Corrupt), "{dirs:?}");
             let (rest, repair) = repaired(&others.h.disk, Options { in_place: true, ..Options::default() });
             assert_eq!(Vec::from_iter(repair.hurts.iter().map(|hurt| &hurt.file)), [dirs[0]]);
             Kafka::on(rest, plain()).expect("PUB DURABLE x", "OK 0 DURABLE");
@@ -612,17 +612,17 @@ fn p7_a_topic_that_has_vanished_is_damage_until_a_repair_gives_it_up() {
 
 #[test]
 fn p7_a_work_queue_that_has_vanished_is_damage_until_a_repair_begins_it_anew() {
-    let refusal = |mut disk: NaiveDisk| run_tool(Inspector::new(), &mut disk).unwrap().refusal();
+    let error = |mut disk: NaiveDisk| run_tool(Inspector::new(), &mut disk).unwrap().reason_not_to_start();
     let mut k = Kafka::new(plain());
     k.expect("CREATE @u\nOPEN @u q start\nOPEN @u gone start\nDELETE @u gone\nPUB @u DURABLE job", "…OK 0 DURABLE");
     k.expect("CREATE @v partitions=2\nENABLE partitions\nOPEN @v q start order=key\nPUB @v#1 DURABLE job", "…OK 0 …");
     k.expect("CREATE @gone\nOPEN @gone q start\nDELETE @gone\nCREATE @gone", "…CREATED gone");
     let upgraded = Kafka::on(without(&k.h.disk, "topics/.known.tmp"), plain());
     for disk in [&k.h.disk, &upgraded.h.disk] {
-        assert_eq!(refusal(disk.clone()), None);
+        assert_eq!(error(disk.clone()), None);
         for (log, dir, order) in [("u", "topics/u/queues/q", "none"), ("v#1", "topics/v%231/queues/q", "key")] {
             let rest = without(disk, dir);
-            assert_eq!(refusal(rest.clone()), Some(HaltKind::Corrupt), "{dir}");
+            assert_eq!(error(rest.clone()), Some(HaltKind::Corrupt), "{dir}");
             let (rest, repair) = repaired(&rest, Options { in_place: true, ..Options::default() });
             assert_eq!(Vec::from_iter(repair.hurts.iter().map(|hurt| &hurt.file)), [dir]);
             let mut k = Kafka::on(rest, plain());

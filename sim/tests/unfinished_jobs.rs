@@ -79,8 +79,8 @@ fn p12_the_brokers_drop_oldest_refuses_a_message_that_would_take_a_jobs_place() 
     let of_all = Config { total_capacity_bytes: 1300, ..small_with(&[drops]) };
     for config in [of_topic, of_all] {
         let mut h = with_ten_jobs(config);
-        let refusal = ask(&mut h, &format!("PUB DURABLE {HUNDRED}\n"));
-        assert!(refusal.starts_with("ERR OVER_CAPACITY"), "{refusal}");
+        let error = ask(&mut h, &format!("PUB DURABLE {HUNDRED}\n"));
+        assert!(error.starts_with("ERR OVER_CAPACITY"), "{error}");
         assert_eq!(status(&mut h, "start"), 0);
         finish(&mut h, 0..3);
         publish(&mut h, "default", 10, 1);

@@ -146,13 +146,13 @@ impl ProvisionedUser {
 
 impl Rule {
     /// Only an ACL that allows implies other operations.
-    fn covers(&self, wanted: AclOperation) -> bool {
+    fn covers(&self, requested: AclOperation) -> bool {
         use AclOperation::*;
         let is_implied = matches!(
-            (self.operation, wanted),
+            (self.operation, requested),
             (Read | Write | Delete | Alter, Describe) | (AlterConfigs, DescribeConfigs)
         );
-        self.operation == All || self.operation == wanted || (is_implied && self.permission == Permission::Allow)
+        self.operation == All || self.operation == requested || (is_implied && self.permission == Permission::Allow)
     }
 }
 

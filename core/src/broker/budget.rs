@@ -60,8 +60,8 @@ impl MemoryPressure {
         let may_grow = self.caches_max.is_some_and(|max| left / 2 > 2 * max + cx.io.scaled(CACHES_STEP));
         if left < cx.memory.account(MemoryCategory::Caches).bytes() || may_grow {
             partitions.storage().trim_unpacked(&cx.io, &cx.memory);
-            let wanted = cx.config.recent_bytes + cx.config.index_bytes;
-            self.caches_max = Some(left / 2).filter(|max| *max < wanted);
+            let requested = cx.config.recent_bytes + cx.config.index_bytes;
+            self.caches_max = Some(left / 2).filter(|max| *max < requested);
             self.bound_caches(cx, partitions);
         }
         let is_short = state_bytes_missing(cx) > 0;

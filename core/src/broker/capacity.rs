@@ -21,17 +21,17 @@ use alloc::vec::Vec;
 
 /// Handles a publish into this log that would exceed the total capacity: it waits until enough messages are removed, or
 /// is refused.
-pub(super) fn make_room_for_publish(
+pub(super) fn free_space_for_publish(
     cx: &mut Context,
     partitions: &Partitions,
     log: &LogHandle,
     over: &OverTotal,
 ) -> HandlerResult {
-    make_room(cx, partitions, over)?;
+    free_space(cx, partitions, over)?;
     if let Admission::Refused(error) = log.wait_or_refuse() {
         return Err(error);
     }
-    Ok(HandlerOutcome::wait([WakeCondition::Room(log.key()), WakeCondition::Capacity]))
+    Ok(HandlerOutcome::wait([WakeCondition::FreeSpace(log.key()), WakeCondition::Capacity]))
 }
 
 /// Whether there may be another topic, beside those that are being created. `false`: only when the oldest messages are
@@ -45,7 +45,7 @@ pub(super) fn make_room_for_topic(
     creating: usize,
 ) -> Result<bool, RequestError> {
     match over_total_with_topic(cx, partitions, creating) {
-        Some(over) => make_room(cx, partitions, &over).map(|()| false),
+        Some(over) => free_space(cx, partitions, &over).map(|()| false),
         None => Ok(true),
     }
 }
@@ -66,7 +66,7 @@ fn over_total_with_topic(cx: &Context, partitions: &Partitions, creating: usize)
 
 /// Starts to remove the oldest segments until there is room. Removals that are already running count. Fails if so much
 /// can't be freed; then nothing is removed.
-pub(super) fn make_room(cx: &mut Context, partitions: &Partitions, over: &OverTotal) -> Result<(), RequestError> {
+pub(super) fn free_space(cx: &mut Context, partitions: &Partitions, over: &OverTotal) -> Result<(), RequestError> {
     for (log, at) in choose_oldest(partitions, over)? {
         log.drop_through(at);
         cx.pump_soon(log.key());
@@ -74,14 +74,14 @@ pub(super) fn make_room(cx: &mut Context, partitions: &Partitions, over: &OverTo
     Ok(())
 }
 
-/// Whether [`make_room`] would succeed.
-pub(super) fn can_make_room(partitions: &Partitions, over: &OverTotal) -> bool {
+/// Whether [`free_space`] would succeed.
+pub(super) fn can_free_space(partitions: &Partitions, over: &OverTotal) -> bool {
     choose_oldest(partitions, over).is_ok()
 }
 
 /// The segments that have to go, each as its log and its index there.
 fn choose_oldest(partitions: &Partitions, over: &OverTotal) -> Result<Vec<(LogHandle, usize)>, RequestError> {
-    let bytes = over.bytes_too_many().ok_or_else(|| over.refusal())?;
+    let bytes = over.bytes_too_many().ok_or_else(|| over.error())?;
     // For each topic: the oldest segment that would remain, and its size. Sorted by age.
     let mut fronts = OrderedMap::new();
     let front = |log: &LogHandle, at: usize| {
@@ -98,7 +98,7 @@ fn choose_oldest(partitions: &Partitions, over: &OverTotal) -> Result<Vec<(LogHa
     }
     let mut chosen = Vec::new();
     while freed < bytes {
-        let ((.., at), (bytes, log)) = fronts.pop_first().ok_or_else(|| over.refusal())?;
+        let ((.., at), (bytes, log)) = fronts.pop_first().ok_or_else(|| over.error())?;
         freed += bytes;
         fronts.extend(front(&log, at + 1));
         chosen.push((log, at));

@@ -99,7 +99,7 @@ fn publish(
     if let Some(partition) = partitions.named_mut(former.as_deref().unwrap_or(name)) {
         return match partition.publish_dead_letter(cx, &letter.publish) {
             Ok(offset) => Ok(offset.map(|offset| (partition.log().key(), offset))),
-            Err(NotPublished::OverTotal(over)) => capacity::make_room(cx, partitions, &over).map(|()| None),
+            Err(NotPublished::OverTotal(over)) => capacity::free_space(cx, partitions, &over).map(|()| None),
             Err(NotPublished::Refused(error)) => Err(error),
         };
     }
@@ -118,7 +118,7 @@ fn former_topic(partitions: &Partitions, letter: &DeadLetter) -> Option<String> 
 fn report_stuck(cx: &Context, topic: &str, error: RequestError) {
     // A full disk has a report of its own.
     if !error.is(Code::DiskFull) {
-        let fields = [("topic", FieldValue::Text(topic.into())), ("reason", FieldValue::Text(error.sentence))];
+        let fields = [("topic", FieldValue::Text(topic.into())), ("reason", FieldValue::Text(error.message))];
         cx.report("DEAD_LETTERS_WAIT", fields);
     }
 }

@@ -50,9 +50,9 @@ impl Broker {
             Notice::Continue(next) => self.run(&next.0, &next.1),
             Notice::Ready(queue) => self.wake_consumer(queue),
 
-            Notice::Room => {
+            Notice::FreeSpace => {
                 dead_letters.advance(cx, catalogue, partitions);
-                self.coordinator.room_changed(cx, partitions);
+                self.coordinator.free_space_changed(cx, partitions);
                 self.coordinator.register_assigned(cx, partitions);
             }
             Notice::Durable(key) if partitions.storage().sharing.is_commit_log(key) => {
@@ -86,12 +86,14 @@ impl Broker {
             Notice::SpaceFreed => {
                 catalogue.space_freed();
                 cx.notify(Notice::Wake(WakeCondition::Capacity));
-                cx.notify(Notice::Room);
+                cx.notify(Notice::FreeSpace);
             }
             Notice::DiskFull(error, log) => {
                 maintenance.disk_full(cx, partitions, &error);
                 if let Some(key) = log {
-                    self.in_partition(key.partition, |partition, cx| partition.progress(cx, key, LogProgress::ROOM));
+                    self.in_partition(key.partition, |partition, cx| {
+                        partition.progress(cx, key, LogProgress::FREE_SPACE)
+                    });
                     self.scheduling().refuse_unstored_changes(key);
                 }
             }
@@ -129,7 +131,7 @@ impl Broker {
         self.coordinator.topics_changed(&mut self.cx, &mut self.partitions);
         self.coordinator.retention_changed(&mut self.cx, &mut self.partitions);
         self.maintenance.topics_changed(&mut self.cx, &self.partitions);
-        self.catalogue.arm_age(&mut self.cx, self.partitions.iter());
+        self.catalogue.set_age_timer(&mut self.cx, self.partitions.iter());
         self.budget.bound_caches(&self.cx, &self.partitions);
         self.cx.notify(Notice::Wake(WakeCondition::Topics));
         let limits = self.partitions.iter().map(Partition::message_bytes_max);
@@ -148,7 +150,7 @@ impl Broker {
         if partitions.of_topic(folder).any(|partition| partition.compaction().is_some()) {
             self.maintenance.topics_changed(cx, partitions);
         }
-        self.catalogue.arm_age(cx, partitions.of_topic(folder));
+        self.catalogue.set_age_timer(cx, partitions.of_topic(folder));
         self.budget.bound_caches_of_new(cx, partitions, folder);
         cx.notify(Notice::Wake(WakeCondition::Topics));
         let highest = partitions.of_topic(folder).map(Partition::message_bytes_max).max().unwrap_or(0);

@@ -178,7 +178,7 @@ pub(super) fn not_published(
         NotPublished::Refused(error) => Err(error),
         NotPublished::OverTotal(over) => {
             let log = partitions.get(id).expect("it has answered").log().clone();
-            super::capacity::make_room_for_publish(cx, partitions, &log, &over)
+            super::capacity::free_space_for_publish(cx, partitions, &log, &over)
         }
     }
 }
@@ -201,8 +201,8 @@ pub(super) fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, nam
     let view = |name: &Arc<str>| {
         // It is the same whether the topic exists or not (P14).
         if !may(Right::Observe, name) {
-            let sentence = format!("{} has no right for the topic {name}", op.caller.principal().name());
-            return Err(RequestError::new(Code::Denied, sentence));
+            let message = format!("{} has no right for the topic {name}", op.caller.principal().name());
+            return Err(RequestError::new(Code::Denied, message));
         }
         Ok(consumer_offsets::describe(partitions, name)?.view(may(Right::Consume, name)))
     };

@@ -81,7 +81,7 @@ pub(super) struct Lifecycle {
     start_timer: Option<Instant>,
     start_result: StartResult,
     /// A configuration that arrived during the start. It is applied when the start has ended.
-    wanted_config: Option<NewConfig>,
+    requested_config: Option<NewConfig>,
     /// A stop was requested, perhaps before the start had ended.
     wants_stop: bool,
     /// A log was anchored since the stop's timer was set.
@@ -113,7 +113,7 @@ impl Broker {
             }
         }
         if let Some(pair @ Pair::Standby(_)) = &mut self.pair {
-            pair.link().note_config(cx);
+            pair.link().apply_config(cx);
         }
         if let Some(Pair::Standby(standby)) = &mut self.pair {
             standby.start(cx);
@@ -236,8 +236,8 @@ impl Broker {
             let reserve_bytes = self.maintenance.reserve_bytes(&self.cx);
             replication.started(&mut self.cx, &self.partitions, reserve_bytes);
         }
-        if let Some(wanted) = self.lifecycle.wanted_config.take() {
-            self.reconfigure(wanted);
+        if let Some(requested) = self.lifecycle.requested_config.take() {
+            self.reconfigure(requested);
         }
         self.sessions.serve_all();
         if self.lifecycle.wants_stop {
@@ -247,10 +247,10 @@ impl Broker {
 
     /// Applies a new configuration, as far as that is possible without a restart. Work that has already started is
     /// finished with the old one. A broker that stops ignores it.
-    pub(super) fn reconfigure(&mut self, wanted: NewConfig) {
+    pub(super) fn reconfigure(&mut self, requested: NewConfig) {
         let cx = &mut self.cx;
         if matches!(cx.phase(), Phase::New | Phase::Starting) {
-            self.lifecycle.wanted_config = Some(wanted);
+            self.lifecycle.requested_config = Some(requested);
             return;
         }
         if cx.phase() > Phase::Serving {
@@ -259,17 +259,18 @@ impl Broker {
         let primary = paired::primary(&mut self.pair);
         let keeper = primary.as_ref().and_then(|primary| primary.keeper.as_ref());
         let own = keeper.map_or(&*cx.config, |keeper| keeper.own_config());
-        let Reload { mut config, changed, kept } = own.reload(&wanted.config);
+        let Reload { mut config, changed, kept } = own.reload(&requested.config);
         if let Some(primary) = primary {
             config = primary.reconfigure(cx, config);
         }
         self.go_by(config);
         let cx = &self.cx;
         if let Some(pair @ Pair::Standby(_)) = &mut self.pair {
-            pair.link().note_config(cx);
+            pair.link().apply_config(cx);
         }
         let names = |names: &[&str]| FieldValue::Text(names.join(","));
-        let (changed, kept) = ([changed, wanted.changed_elsewhere].concat(), [kept, wanted.kept_elsewhere].concat());
+        let (changed, kept) =
+            ([changed, requested.changed_elsewhere].concat(), [kept, requested.kept_elsewhere].concat());
         match changed[..] {
             [] => cx.report("CONFIG_UNCHANGED", []),
             _ => cx.report("CONFIG_RELOADED", [("changed", names(&changed))]),
@@ -335,11 +336,11 @@ impl Broker {
     fn begin_stop(&mut self) {
         self.cx.timers.reset(&mut self.cx.draining_until, None, Timer::Stop);
         self.cx.enter(Phase::Stopping);
-        self.arm_stop();
+        self.set_stop_timer();
         for id in self.waits.ids() {
             let result = match self.unpark(id) {
                 Some(parked) if parked.is_for_messages() => parked.request.result_at_deadline(),
-                _ => Err(self.cx.refusal()),
+                _ => Err(self.cx.not_serving_error()),
             };
             self.cx.outbox.finish(id, result);
         }
@@ -351,7 +352,7 @@ impl Broker {
         self.replication.iter_mut().for_each(|replication| replication.stop(&self.cx));
     }
 
-    fn arm_stop(&mut self) {
+    fn set_stop_timer(&mut self) {
         self.lifecycle.has_sealed = false;
         self.cx.timers.set(self.cx.now().after_ms(STOP_MS_MAX), Timer::Stop);
     }
@@ -366,7 +367,7 @@ impl Broker {
             return self.stopped();
         }
         if self.lifecycle.has_sealed || !self.are_copies_up_to_date() {
-            return self.arm_stop();
+            return self.set_stop_timer();
         }
         let detail = "what was accepted could not be written in time".into();
         self.cx.halt("stopping", &IoError { kind: IoErrorKind::Other, detail });

@@ -193,12 +193,12 @@ impl Broker {
     /// when it has a [`Broker::decision`]. Call this before the first event.
     pub fn stand_by(
         &mut self,
-        given: ConfiguredPlaces,
+        configured: ConfiguredPlaces,
         succession: Succession,
         takeover_after_ms: u64,
         requires_data: bool,
     ) {
-        let settings = StandbySettings { given, takeover_after_ms, requires_data };
+        let settings = StandbySettings { configured, takeover_after_ms, requires_data };
         self.pair = Some(Pair::Standby(Box::new(Standby::new(settings, succession))));
     }
 
@@ -244,7 +244,7 @@ impl Broker {
     }
 
     /// Notes when a monitor has last read the metrics, in seconds since 1970. Only the metrics show it.
-    pub fn note_scrape(&mut self, seconds: u64) {
+    pub fn record_scrape(&mut self, seconds: u64) {
         self.cx.statistics.last_scrape_seconds = seconds;
     }
 

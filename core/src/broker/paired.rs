@@ -40,7 +40,7 @@ impl PairOwners<'_> {
                 let before = (cx.provisioned.standing(), cx.provisioned.registry().digest());
                 standby.link_event(cx, event);
                 let link = pair.as_mut().expect("it is a standby").link();
-                link.note_differences(cx);
+                link.adopt_differences(cx);
                 cx.may_lack_users = link.has_other_users();
                 if link.forwarder.len() > 0 {
                     cx.notify(Notice::Wake(WakeCondition::Topics));
@@ -62,7 +62,7 @@ impl PairOwners<'_> {
                     replication.upload_again(cx, lost);
                 }
             }
-            (None, _) if let LinkEvent::Probed { is_running } = event => note_former_partner(cx, is_running),
+            (None, _) if let LinkEvent::Probed { is_running } = event => report_former_partner(cx, is_running),
             _ => {}
         }
     }
@@ -95,11 +95,11 @@ impl PairOwners<'_> {
     }
 
     pub(super) fn switch_over(self) -> HandlerResult {
-        let refusal = |reason: &str| RequestError::new(Code::BadRequest, format!("{reason}; nothing has changed"));
+        let error = |reason: &str| RequestError::new(Code::BadRequest, format!("{reason}; nothing has changed"));
         let (Some(Pair::Primary(primary)), Some(replication)) = (self.pair, self.replication) else {
-            return Err(refusal("this broker is in no pair; start both machines with --pair"));
+            return Err(error("this broker is in no pair; start both machines with --pair"));
         };
-        let address = primary.switch_over(self.cx, replication.health(self.cx)).map_err(|reason| refusal(&reason))?;
+        let address = primary.switch_over(self.cx, replication.health(self.cx)).map_err(|reason| error(&reason))?;
         self.cx.notify(Notice::Stop);
         Ok(HandlerOutcome::Done(Reply::Switching { address }))
     }
@@ -116,15 +116,15 @@ impl PairOwners<'_> {
     }
 
     pub(super) fn serve_alone(self, op: &Operation) -> HandlerResult {
-        let refusal = |reason: &str| RequestError::new(Code::BadRequest, format!("{reason}; nothing has changed"));
+        let error = |reason: &str| RequestError::new(Code::BadRequest, format!("{reason}; nothing has changed"));
         let Some(replication) = self.replication else {
-            return Err(refusal("this broker has no copies, so it serves alone anyway"));
+            return Err(error("this broker has no copies, so it serves alone anyway"));
         };
         if self.cx.is_alone {
             return Ok(HandlerOutcome::Done(Reply::Forced { level: Level::Durable }));
         }
         if replication.has_enough_copies() {
-            return Err(refusal("the broker can replicate, so it need not serve alone"));
+            return Err(error("the broker can replicate, so it need not serve alone"));
         }
         if replication.serve_alone() {
             let (principal, peer) = (op.caller.principal().clone(), op.caller.peer());
@@ -159,7 +159,7 @@ impl PairOwners<'_> {
     }
 }
 
-fn note_former_partner(cx: &mut Context, is_running: bool) {
+fn report_former_partner(cx: &mut Context, is_running: bool) {
     if !cx.former_partner.exists() || cx.former_partner.is_running == Some(is_running) {
         return;
     }

@@ -152,7 +152,7 @@ pub(super) fn resolve_parts(
     }
     let mut parts = Vec::with_capacity(transaction.parts.len());
     for (number, part) in transaction.parts.iter().enumerate() {
-        parts.push(resolve_part(partitions, part).map_err(|error| transaction.refusal(number, error))?);
+        parts.push(resolve_part(partitions, part).map_err(|error| transaction.error_of_part(number, error))?);
     }
     let indexes: Vec<Option<u32>> = parts.iter().map(|part| index_of(partitions, part)).collect();
     if op.knows_partitions && indexes.iter().any(Option::is_some) {

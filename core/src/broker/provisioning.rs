@@ -229,7 +229,7 @@ pub(super) fn authorized_operations(cx: &Context, op: &Operation, resource: Reso
         };
         match resource {
             Resource::Cluster => cx.allows(op, right, ""),
-            Resource::Group => cx.allows(op, right, &group_commit::shown_name(name)),
+            Resource::Group => cx.allows(op, right, &group_commit::rendered_name(name)),
             _ => cx.allows(op, right, &names::escape(name)),
         }
     };

@@ -65,20 +65,20 @@ pub(super) fn timer_fired(cx: &mut Context, partitions: &Partitions, waits: &mut
     let mut needs = Vec::new();
     for parked in waits.iter_mut().filter(|parked| is_delayed(partitions, parked)) {
         if now.ms_since(*parked.op.delayed_since.get_or_insert(now)) >= WAIT_MS_MAX {
-            cx.notify(Notice::Refuse(parked.op.id, refusal()));
+            cx.notify(Notice::Refuse(parked.op.id, reprieve_error()));
         } else if let Some(log) = awaited_log(partitions, parked) {
             let bytes = bytes_for(partitions, log, parked);
             needs.push(SpaceDemand { log, bytes, is_over_total: parked.causes.contains(&WakeCondition::Capacity) });
         }
     }
-    ask_for_own_room(cx, &needs);
-    ask_for_total_room(cx, partitions, &needs);
+    request_own_space(cx, &needs);
+    request_total_space(cx, partitions, &needs);
 }
 
 /// The log in which it waits for room.
 fn awaited_log<'a>(partitions: &'a Partitions, parked: &ParkedOperation) -> Option<&'a LogHandle> {
     match parked.causes.first() {
-        Some(WakeCondition::Room(key)) => partitions.log(*key),
+        Some(WakeCondition::FreeSpace(key)) => partitions.log(*key),
         _ => None,
     }
 }
@@ -111,7 +111,7 @@ fn bytes_for(partitions: &Partitions, log: &LogHandle, parked: &ParkedOperation)
 }
 
 /// Begins the removals after which these needs fit into the capacities of their topics.
-fn ask_for_own_room(cx: &mut Context, needs: &[SpaceDemand<'_>]) {
+fn request_own_space(cx: &mut Context, needs: &[SpaceDemand<'_>]) {
     let mut sums: OrderedMap<LogKey, (&LogHandle, u64)> = OrderedMap::new();
     for need in needs.iter().filter(|need| !need.is_over_total) {
         // A larger one will be refused.
@@ -126,7 +126,7 @@ fn ask_for_own_room(cx: &mut Context, needs: &[SpaceDemand<'_>]) {
 }
 
 /// Does the same for the capacity of all topics. Nothing is removed for needs that would not fit anyway.
-fn ask_for_total_room(cx: &mut Context, partitions: &Partitions, needs: &[SpaceDemand<'_>]) {
+fn request_total_space(cx: &mut Context, partitions: &Partitions, needs: &[SpaceDemand<'_>]) {
     let mut sums: OrderedMap<LogKey, u64> = OrderedMap::new();
     let mut growth = 0;
     // Each entry is for one more need.
@@ -142,14 +142,14 @@ fn ask_for_total_room(cx: &mut Context, partitions: &Partitions, needs: &[SpaceD
         growth += need.log.growth(*sum);
         shortages.extend(need.log.over_total_by(growth));
     }
-    let possible = shortages.partition_point(|over| capacity::can_make_room(partitions, over));
+    let possible = shortages.partition_point(|over| capacity::can_free_space(partitions, over));
     if let Some(over) = shortages[..possible].last() {
-        capacity::make_room(cx, partitions, over).expect("it was just checked");
+        capacity::free_space(cx, partitions, over).expect("it was just checked");
     }
 }
 
-fn refusal() -> RequestError {
-    let sentence = "no room yet: drop-oldest keeps messages for the readers of aborted Kafka transactions; \
+fn reprieve_error() -> RequestError {
+    let message = "no room yet: drop-oldest keeps messages for the readers of aborted Kafka transactions; \
                     nothing was stored; try again, or raise the capacity";
-    RequestError::new(Code::QueueFull, sentence)
+    RequestError::new(Code::QueueFull, message)
 }

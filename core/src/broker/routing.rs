@@ -163,8 +163,8 @@ impl Broker {
                         return instead;
                     }
                     let appended = self.kafka().run_in_partition(op, place, command);
-                    let outcome =
-                        appended.map_err(|refusal| self.cx.leader_lease.refusal_or_retry(self.cx.now(), refusal))?;
+                    let outcome = appended
+                        .map_err(|request_error| self.cx.leader_lease.error_or_retry(self.cx.now(), request_error))?;
                     self.backpressure().batch_stored(op, place, publish, options.wait_ms);
                     Ok(outcome)
                 }
@@ -177,7 +177,7 @@ impl Broker {
             }
             Request::KafkaTransaction { id, command } => {
                 let result = self.kafka().run_for_transaction(op, id, command);
-                result.map_err(|refusal| self.cx.leader_lease.refusal_or_retry(self.cx.now(), refusal))
+                result.map_err(|request_error| self.cx.leader_lease.error_or_retry(self.cx.now(), request_error))
             }
             Request::At { indexes, request } => {
                 let request = partitioned::at_positions(partitions, indexes, request)?;
@@ -316,7 +316,7 @@ impl Broker {
                 partition
             } else if let Some(count) = partitions.topics().named(name).map(Topic::count) {
                 // The id of a stream's entry is its offset, so ids would repeat.
-                if op.is_for_streams {
+                if op.has_stream_rules {
                     return Err(several(name, count));
                 }
                 let chosen = partitions.choose(name, count, publish.priority, publish)?;
@@ -345,7 +345,7 @@ impl Broker {
     /// Refuses a publish whose client would take the reply for a promise of the pair (see [`Broker::lacks_store`]).
     #[cold]
     fn admit_without_store(&mut self, op: &Operation, level: Level) -> Result<(), RequestError> {
-        if !op.is_for_streams && !level.definition().needs_copies {
+        if !op.has_stream_rules && !level.definition().needs_copies {
             return Ok(());
         }
         self.cx.limits.refused(&self.cx.io, Limit::Copies, WITHOUT_STORE);
@@ -369,9 +369,9 @@ impl Broker {
                 request: None,
             })));
         }
-        let sentence = why_nothing_is_stored(cx);
-        cx.limits.refused(&cx.io, Limit::Copies, sentence);
-        Err(RequestError::new(Code::NoCopies, sentence))
+        let message = why_nothing_is_stored(cx);
+        cx.limits.refused(&cx.io, Limit::Copies, message);
+        Err(RequestError::new(Code::NoCopies, message))
     }
 
     fn await_copies(&mut self, op: &Operation, wait_ms: u64) -> HandlerResult {
@@ -402,7 +402,7 @@ impl Broker {
     /// Begins to create the missing topic of a publish. `None`: the settings don't allow that.
     fn auto_create(&mut self, op: &Operation, name: &str, settings: Settings) -> Option<HandlerResult> {
         let Broker { cx, partitions, catalogue, .. } = self;
-        if !(cx.config.auto_create || (op.is_for_streams && cx.config.auto_create_streams)) {
+        if !(cx.config.auto_create || (op.has_stream_rules && cx.config.auto_create_streams)) {
             return None;
         }
         if let Err(error) = partitions.check_not_a_priority(name) {
@@ -460,7 +460,7 @@ impl Broker {
         commit_log.transact(cx, partitions, op, transaction).or_else(|not_begun| match not_begun {
             TransactionNotBegun::Refused(error) => Err(error),
             TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
-            TransactionNotBegun::OverTotal(log, over) => capacity::make_room_for_publish(cx, partitions, &log, &over),
+            TransactionNotBegun::OverTotal(log, over) => capacity::free_space_for_publish(cx, partitions, &log, &over),
         })
     }
 
@@ -551,7 +551,7 @@ fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestError> {
             QueueCommand::Extend { lease_ms: Some(lease_ms), .. } => lease(lease_ms, "the lease was not extended"),
             QueueCommand::Abort { delay_ms: Some(delay_ms), .. } | QueueCommand::Release { delay_ms, .. } => {
                 within("a delay", delay_ms, "--max-delay", cx.config.delay_ms_max, "nothing was given back")
-                    .map_err(|error| RequestError::new(ErrorKind::DelayTooLong, error.sentence))
+                    .map_err(|error| RequestError::new(ErrorKind::DelayTooLong, error.message))
             }
             _ => Ok(()),
         },
@@ -573,7 +573,7 @@ fn within(what: &str, ms: u64, setting: &str, ms_max: u64, consequence: &str) ->
 #[cold]
 fn initial_settings(cx: &Context, op: &Operation) -> Settings {
     let mut settings = Settings::NONE;
-    if op.is_for_streams && cx.config.topic_defaults.partitions() > 1 {
+    if op.has_stream_rules && cx.config.topic_defaults.partitions() > 1 {
         settings.set(Setting::Partitions, Some(1));
     }
     settings

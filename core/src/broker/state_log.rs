@@ -15,9 +15,9 @@ pub(super) const RETRY_NS: u64 = 1_000_000_000;
 /// or 0. `None`: the log is damaged.
 pub(super) async fn replay(io: &Io, log: &LogHandle, mut visit: impl FnMut(u64, &Message<'_>)) -> Option<u64> {
     let (next, limit, mut lost_end) = (log.start().0, log.durable().0, 0);
-    let mut wanted = ReadRequest { next, limit, messages_max: u64::MAX, bytes_max: io.scaled(READ_BYTES), hint: None };
-    while wanted.next < limit {
-        let delivered = read::deliver(io.clone(), log.clone(), wanted.clone()).await;
+    let mut request = ReadRequest { next, limit, messages_max: u64::MAX, bytes_max: io.scaled(READ_BYTES), hint: None };
+    while request.next < limit {
+        let delivered = read::deliver(io.clone(), log.clone(), request.clone()).await;
         if delivered.damage.is_some() {
             return None;
         }
@@ -28,7 +28,7 @@ pub(super) async fn replay(io: &Io, log: &LogHandle, mut visit: impl FnMut(u64, 
             }
         });
         lost_end = delivered.lost.iter().map(|run| run.end).fold(lost_end, u64::max);
-        (wanted.next, wanted.hint) = (delivered.next, delivered.hint);
+        (request.next, request.hint) = (delivered.next, delivered.hint);
     }
     Some(lost_end)
 }

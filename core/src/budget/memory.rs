@@ -171,18 +171,18 @@ impl Memory {
     }
 
     /// The reply to a request for which there is no memory.
-    pub(crate) fn refusal(&self, of: MemoryCategory) -> RequestError {
+    pub(crate) fn full_error(&self, of: MemoryCategory) -> RequestError {
         let (_, what, advice) = USES[of as usize];
         let (used, limit) = (self.account(of).bytes(), self.limit(of));
-        let sentence = format!(
+        let message = format!(
             "{what} take {used} bytes of memory, and --memory leaves them {limit}; nothing of this request was done; {advice}"
         );
-        RequestError::new(Code::OverMemory, sentence)
+        RequestError::new(Code::OverMemory, message)
     }
 
     /// Fails if nothing is left for this use.
     pub(crate) fn check(&self, of: MemoryCategory) -> Result<(), RequestError> {
-        if self.is_full(of) { Err(self.refusal(of)) } else { Ok(()) }
+        if self.is_full(of) { Err(self.full_error(of)) } else { Ok(()) }
     }
 
     // ---- new state ----
@@ -196,7 +196,7 @@ impl Memory {
             // The last addition may exceed the share, because it takes nothing from others.
             None => self.check(MemoryCategory::State).map(|()| MemorySource::Share),
             Some(user) if self.charge(user, addition) => Ok(MemorySource::Reserve),
-            Some(_) => Err(self.refusal(MemoryCategory::State)),
+            Some(_) => Err(self.full_error(MemoryCategory::State)),
         }
     }
 
@@ -263,9 +263,9 @@ mod tests {
         );
         parts[1].set(100);
         assert_eq!((memory.is_full(MemoryCategory::Clients), memory.left_for_caches()), (true, 101));
-        let refusal = memory.check(MemoryCategory::Clients).unwrap_err();
+        let error = memory.check(MemoryCategory::Clients).unwrap_err();
         assert_eq!(
-            format!("{refusal}"),
+            format!("{error}"),
             "OVER_MEMORY requests and replies of clients take 100 bytes of memory, and --memory leaves them 100; nothing of this request was done; try again, or raise --memory"
         );
         drop(parts);

@@ -10,7 +10,7 @@
 //!
 //! A few logs are forced at a time, so that the rounds of the commit log don't wait behind a thousand of them.
 
-use super::make_room;
+use super::find_space;
 use crate::budget::account::Reservation;
 use crate::budget::memory::MemoryCategory;
 use crate::budget::meter;
@@ -210,7 +210,7 @@ impl CommitLogCheckpoint {
     /// Step 2. Returns whether it is done.
     fn carry(&mut self, cx: &mut Context, partitions: &mut Partitions, log: &LogHandle, kept: &[Vec<u8>]) -> bool {
         while let Some(record) = kept.get(self.carried.0) {
-            if let Some(admission) = make_room(log, record.len() as u64) {
+            if let Some(admission) = find_space(log, record.len() as u64) {
                 if matches!(admission, Admission::Refused(_)) {
                     log.storage().sharing.fail_checkpoint();
                 }

@@ -40,12 +40,12 @@ pub(super) struct CommitLogCreation {
     /// The disk was too full for step 2.
     unnamed: Option<UnnamedCommitLog>,
     /// It was still full at the last look.
-    waits_for_room: bool,
+    waits_for_space: bool,
 }
 
 impl CommitLogCreation {
     pub(super) fn new(storage: Rc<LogStorage>) -> CommitLogCreation {
-        CommitLogCreation { storage, tasks: Tasks::new(TaskOwner::CommitLog), unnamed: None, waits_for_room: false }
+        CommitLogCreation { storage, tasks: Tasks::new(TaskOwner::CommitLog), unnamed: None, waits_for_space: false }
     }
 
     /// Returns whether it has begun.
@@ -53,7 +53,7 @@ impl CommitLogCreation {
     pub(super) fn begin_if_worthwhile(&mut self, cx: &mut Context) -> bool {
         // No scrub sees the log before step 2, and damage to it would refuse the next start (P20).
         if self.unnamed.is_some() {
-            let has_waited = core::mem::replace(&mut self.waits_for_room, self.storage.disk.is_full());
+            let has_waited = core::mem::replace(&mut self.waits_for_space, self.storage.disk.is_full());
             if has_waited && self.begin(cx) {
                 return true;
             }
@@ -92,8 +92,8 @@ impl CommitLogCreation {
             self.unnamed = created;
             self.storage.sharing.forget_missed_forces();
             if let Some(error) = not_created(cx, &LogName::topic(layout::COMMIT_LOG), error) {
-                let sentence = format!("no room for the commit log: {error}; nothing of the transaction was done");
-                cx.notify(Notice::RefuseWaiters(WakeCondition::CommitLog, RequestError::new(Code::DiskFull, sentence)));
+                let message = format!("no room for the commit log: {error}; nothing of the transaction was done");
+                cx.notify(Notice::RefuseWaiters(WakeCondition::CommitLog, RequestError::new(Code::DiskFull, message)));
             }
             return false;
         }

@@ -2,7 +2,7 @@
 //! those of `transaction.rs`.
 
 use super::transaction::carried_bytes;
-use super::{CommitLog, PendingRecord, make_room};
+use super::{CommitLog, PendingRecord, find_space};
 use crate::api::{Content, Level, Publish};
 use crate::context::Context;
 use crate::format::commit_record::FRAMES_HEAD_BYTES;
@@ -26,7 +26,7 @@ pub(crate) struct TransactionOutcome {
 /// Why there is no record. Nothing was stored.
 pub(crate) enum NoRecord {
     Wait(WakeCondition),
-    NoRoom,
+    NoSpace,
 }
 
 impl CommitLog {
@@ -48,7 +48,7 @@ impl CommitLog {
         outcome: Batch,
     ) -> Result<(), NoRecord> {
         if partitions.storage().disk.is_full() {
-            return Err(NoRecord::NoRoom);
+            return Err(NoRecord::NoSpace);
         }
         self.prepare(cx);
         let Some(own) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
@@ -57,12 +57,12 @@ impl CommitLog {
         let outcome =
             Publish { topic: None, level: Level::Durable, id: None, priority: 0, content: Content::Batch(outcome) };
         let outcome_bytes = frame_bytes(&outcome);
-        let admission = coordinator.make_room_for_parts(BROKER, 1, outcome_bytes);
-        let mut room = check_room(cx, coordinator, admission);
+        let admission = coordinator.find_space_for_parts(BROKER, 1, outcome_bytes);
+        let mut room = check_space(cx, coordinator, admission);
         // All logs are asked before the first wait, so that thousands get their room at the same time.
         for log in logs {
-            let admission = log.make_room_for_marker();
-            room = check_room(cx, log, admission).and(room);
+            let admission = log.find_space_for_marker();
+            room = check_space(cx, log, admission).and(room);
         }
         room?;
 
@@ -77,9 +77,9 @@ impl CommitLog {
         let heads = sharers.len() as u64 * FRAMES_HEAD_BYTES;
         let bytes = heads + carried + logs.len() as u64 * MARKER_BYTES + outcome_bytes;
         if bytes + PREFIX_BYTES as u64 > u64::from(LENGTH_MAX) {
-            return Err(NoRecord::NoRoom);
+            return Err(NoRecord::NoSpace);
         }
-        check_room(cx, &own, make_room(&own, bytes))?;
+        check_space(cx, &own, find_space(&own, bytes))?;
 
         self.set_barriers(&own, barriers);
         for log in logs {
@@ -91,11 +91,11 @@ impl CommitLog {
     }
 }
 
-fn check_room(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -> Result<(), NoRecord> {
+fn check_space(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -> Result<(), NoRecord> {
     cx.pump_soon(log.key());
     match admission {
         None => Ok(()),
-        Some(Admission::Wait) => Err(NoRecord::Wait(WakeCondition::Room(log.key()))),
-        Some(_) => Err(NoRecord::NoRoom),
+        Some(Admission::Wait) => Err(NoRecord::Wait(WakeCondition::FreeSpace(log.key()))),
+        Some(_) => Err(NoRecord::NoSpace),
     }
 }

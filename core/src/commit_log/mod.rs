@@ -135,9 +135,9 @@ impl CommitLog {
 
     fn advance_open(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
         let log = &self.log.clone().expect("it is open");
-        let is_wanted = cx.config.shares_forces() && cx.is_serving();
+        let is_requested = cx.config.shares_forces() && cx.is_serving();
         let LogStorage { disk, sharing, .. } = &**log.storage();
-        sharing.set_open(is_wanted && !disk.is_full() && !self.checkpoints.is_full(cx) && log.has_space());
+        sharing.set_open(is_requested && !disk.is_full() && !self.checkpoints.is_full(cx) && log.has_space());
         let is_forcing = log.forced() < self.round_end;
         sharing.set_forcing(is_forcing);
         self.lift_barriers(cx, partitions, log);
@@ -179,7 +179,7 @@ impl CommitLog {
         }
         listed.drain(..taken);
         sharing.defer_logs(listed);
-        match (bytes > 0).then(|| make_room(log, bytes)) {
+        match (bytes > 0).then(|| find_space(log, bytes)) {
             None => {}
             Some(None) => self.append_round(cx, partitions, log, &sharers, bytes),
             Some(Some(admission)) => {
@@ -292,8 +292,8 @@ impl CommitLog {
 }
 
 /// Finds room for a record whose value has this many bytes. `None`: there is room.
-fn make_room(log: &LogHandle, bytes: u64) -> Option<Admission> {
-    log.make_room_for_parts(BROKER, 1, frame::OVERHEAD_BYTES as u64 + bytes)
+fn find_space(log: &LogHandle, bytes: u64) -> Option<Admission> {
+    log.find_space_for_parts(BROKER, 1, frame::OVERHEAD_BYTES as u64 + bytes)
 }
 
 /// The commit log can't take what waits for it.

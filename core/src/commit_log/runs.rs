@@ -2,7 +2,7 @@
 //! takeover leaves one without the other (P27). The steps are those of `transaction.rs`.
 
 use super::transaction::carried_bytes;
-use super::{CommitLog, PendingRecord, TransactionNotBegun, make_room};
+use super::{CommitLog, PendingRecord, TransactionNotBegun, find_space};
 use crate::api::Publish;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
@@ -30,16 +30,16 @@ impl CommitLog {
             return Err(TransactionNotBegun::Wait(WakeCondition::CommitLog));
         };
         let (job_bytes, note_bytes) = (frame_bytes(job), frame_bytes(note));
-        check_room(cx, topic, topic.make_room_for_run(job_bytes))?;
+        check_space(cx, topic, topic.find_space_for_run(job_bytes))?;
         if let Some(over) = topic.over_total_by(topic.growth(job_bytes)) {
             return Err(TransactionNotBegun::OverTotal(topic.clone(), over));
         }
-        check_room(cx, schedules, schedules.make_room_for_run(note_bytes))?;
+        check_space(cx, schedules, schedules.find_space_for_run(note_bytes))?;
         let before_job = carried_bytes(cx, topic, 0);
         let before_note = carried_bytes(cx, schedules, before_job.unwrap_or(0));
         let carried = before_job.unwrap_or(0) + before_note.unwrap_or(0);
         let bytes = 2 * FRAMES_HEAD_BYTES + carried + job_bytes + note_bytes;
-        check_room(cx, &own, make_room(&own, bytes))?;
+        check_space(cx, &own, find_space(&own, bytes))?;
 
         self.set_barriers(&own, [(topic, before_job.is_some()), (schedules, before_note.is_some())]);
         topic.put_publish(BROKER, job);
@@ -49,11 +49,11 @@ impl CommitLog {
     }
 }
 
-fn check_room(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -> Result<(), TransactionNotBegun> {
+fn check_space(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -> Result<(), TransactionNotBegun> {
     cx.pump_soon(log.key());
     match admission {
         None => Ok(()),
         Some(Admission::Refused(error)) => Err(TransactionNotBegun::Refused(error)),
-        Some(_) => Err(TransactionNotBegun::Wait(WakeCondition::Room(log.key()))),
+        Some(_) => Err(TransactionNotBegun::Wait(WakeCondition::FreeSpace(log.key()))),
     }
 }

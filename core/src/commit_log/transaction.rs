@@ -5,7 +5,7 @@
 //!    A crash leaves no trace of them in the logs' own files.
 //! 3. The record is forced. From now on a start applies all parts. The barriers are lifted, and the reply is sent.
 
-use super::{CommitLog, PendingRecord, make_room};
+use super::{CommitLog, PendingRecord, find_space};
 use crate::api::{GroupCommand, Level, Publish, QueueCommand, Request, Transaction, name_of};
 use crate::context::Context;
 use crate::context::notice::Notice;
@@ -78,7 +78,7 @@ impl CommitLog {
             {
                 let checked = partitions.check_text_id(cx, target, id, publish);
                 if let Some(cause) =
-                    checked.map_err(|error| TransactionNotBegun::Refused(transaction.refusal(index, error)))?
+                    checked.map_err(|error| TransactionNotBegun::Refused(transaction.error_of_part(index, error)))?
                 {
                     return Err(TransactionNotBegun::Wait(cause));
                 }
@@ -89,8 +89,8 @@ impl CommitLog {
             return Ok(outcome);
         }
         let full = || {
-            let sentence = "no room on the disk; nothing of the transaction was done; try again when there is room";
-            TransactionNotBegun::Refused(RequestError::new(Code::DiskFull, sentence))
+            let message = "no room on the disk; nothing of the transaction was done; try again when there is room";
+            TransactionNotBegun::Refused(RequestError::new(Code::DiskFull, message))
         };
         if partitions.storage().disk.is_full() {
             return Err(full());
@@ -100,12 +100,12 @@ impl CommitLog {
             self.prepare(cx);
             return Err(TransactionNotBegun::Wait(WakeCondition::CommitLog));
         };
-        plan.make_room(cx, op, transaction)?;
+        plan.find_space(cx, op, transaction)?;
         cx.pump_soon(log.key());
-        match make_room(&log, plan.bytes) {
+        match find_space(&log, plan.bytes) {
             None => Ok(self.store(cx, partitions, op, plan, transaction.level)),
             Some(Admission::Refused(_)) => Err(full()),
-            Some(_) => Err(TransactionNotBegun::Wait(WakeCondition::Room(log.key()))),
+            Some(_) => Err(TransactionNotBegun::Wait(WakeCondition::FreeSpace(log.key()))),
         }
     }
 
@@ -132,7 +132,7 @@ impl CommitLog {
                     partition.confirm_in_transaction(cx, &confirmation)
                 }
                 CheckedPart::Ack(ack) => {
-                    partitions.get_mut(ack.partition).expect("just checked").promise(&ack);
+                    partitions.get_mut(ack.partition).expect("just checked").begin_shared_ack(&ack);
                     let committed = ack.offset.0;
                     acks.push(ack);
                     committed
@@ -158,7 +158,7 @@ impl CommitLog {
     /// whether the record also takes its earlier frames.
     pub(super) fn set_barriers<'a>(&mut self, log: &LogHandle, logs: impl IntoIterator<Item = (&'a LogHandle, bool)>) {
         let mut forced_first = Vec::new();
-        log.storage().sharing.note_transaction();
+        log.storage().sharing.record_transaction();
         for (sharer, is_carried) in logs {
             sharer.set_barrier();
             if !is_carried {
@@ -211,7 +211,7 @@ impl<'a> TransactionPlan<'a> {
     ) -> Result<TransactionPlan<'a>, TransactionNotBegun> {
         let (mut plan, mut confirmed, mut acked) = (TransactionPlan::default(), OrderedSet::new(), OrderedMap::new());
         for (index, request) in transaction.parts.iter().enumerate() {
-            let refused = |error| TransactionNotBegun::Refused(transaction.refusal(index, error));
+            let refused = |error| TransactionNotBegun::Refused(transaction.error_of_part(index, error));
             let partition = partitions.find(request.topic().unwrap_or_default()).map_err(refused)?;
             let part = match request {
                 Request::Publish(publish) => {
@@ -251,7 +251,7 @@ impl<'a> TransactionPlan<'a> {
     }
 
     /// Finds room in every log, and decides what the record takes beside the parts.
-    fn make_room(
+    fn find_space(
         &mut self,
         cx: &mut Context,
         op: &Operation,
@@ -261,12 +261,12 @@ impl<'a> TransactionPlan<'a> {
         for (key, need) in &mut self.needs {
             cx.pump_soon(*key);
             let log = &need.log;
-            match log.make_room_for_parts(op.id.connection, need.count, need.bytes) {
+            match log.find_space_for_parts(op.id.connection, need.count, need.bytes) {
                 None => {}
                 Some(Admission::Refused(error)) => {
-                    return Err(TransactionNotBegun::Refused(transaction.refusal(need.first, error)));
+                    return Err(TransactionNotBegun::Refused(transaction.error_of_part(need.first, error)));
                 }
-                Some(_) => return Err(TransactionNotBegun::Wait(WakeCondition::Room(*key))),
+                Some(_) => return Err(TransactionNotBegun::Wait(WakeCondition::FreeSpace(*key))),
             }
             if key.is_of_topic() {
                 growth += log.growth(need.bytes);
@@ -278,9 +278,9 @@ impl<'a> TransactionPlan<'a> {
             self.bytes += FRAMES_HEAD_BYTES + before.unwrap_or(0) + need.bytes;
         }
         if self.bytes + frame::PREFIX_BYTES as u64 > u64::from(LENGTH_MAX) {
-            let sentence =
+            let message =
                 "the transaction takes more than 16 MiB on the disk; nothing of it was done; send fewer parts";
-            return Err(TransactionNotBegun::Refused(RequestError::new(Code::TooLarge, sentence)));
+            return Err(TransactionNotBegun::Refused(RequestError::new(Code::TooLarge, message)));
         }
         Ok(())
     }

@@ -38,13 +38,13 @@ impl LeaderLease {
     /// Replaces the error for a Kafka producer by "try again" if the lease has expired: its sequence, epoch or
     /// transaction can be right at a successor.
     #[cold]
-    pub(crate) fn refusal_or_retry(&self, now: Instant, refusal: RequestError) -> RequestError {
-        if refusal.for_kafka().is_some() && self.has_expired(now) { may_be_superseded() } else { refusal }
+    pub(crate) fn error_or_retry(&self, now: Instant, error: RequestError) -> RequestError {
+        if error.for_kafka().is_some() && self.has_expired(now) { may_be_superseded() } else { error }
     }
 }
 
 pub(crate) fn may_be_superseded() -> RequestError {
-    let sentence = "this broker reaches neither its store nor its standby, which may have taken over, so it can't \
+    let message = "this broker reaches neither its store nor its standby, which may have taken over, so it can't \
                     answer that; try again, or ask the other machine";
-    RequestError::new(Code::Starting, sentence)
+    RequestError::new(Code::Starting, message)
 }

@@ -148,7 +148,7 @@ impl Context {
 
     /// The error for a topic or a group beyond its quota. The operator is told too.
     pub(crate) fn over_quota(&self, limit: Limit, message: String) -> RequestError {
-        self.limits.refused(&self.io, limit, &names::unescape_in_sentence(&message));
+        self.limits.refused(&self.io, limit, &names::unescape_in_error_message(&message));
         RequestError::new(Code::BadRequest, message)
     }
 
@@ -285,19 +285,19 @@ impl Context {
 
     /// The level for which a request waits that has asked for this one.
     #[inline]
-    pub(crate) fn awaited_level(&self, asked: Level) -> Level {
-        if self.replicates_durable() && asked == Level::Durable { Level::Replicated } else { asked }
+    pub(crate) fn awaited_level(&self, requested: Level) -> Level {
+        if self.replicates_durable() && requested == Level::Durable { Level::Replicated } else { requested }
     }
 
     /// Whether the reply to a request that is always forced also waits for the copies. `None`: it names no level.
-    pub(crate) fn awaits_replication(&self, asked: Option<Level>) -> bool {
-        self.replicates_durable() || asked.unwrap_or(self.default_level()) == Level::Replicated
+    pub(crate) fn awaits_replication(&self, requested: Option<Level>) -> bool {
+        self.replicates_durable() || requested.unwrap_or(self.default_level()) == Level::Replicated
     }
 
     /// Answers an operation whose result is durable, as soon as it has the level that the request has asked for.
-    pub(crate) fn answer_at(&mut self, asked: Option<Level>, reply: ReplyAt) {
-        let reply = reply.naming(asked.map(|level| level.max(Level::Durable)));
-        if self.awaits_replication(asked) {
+    pub(crate) fn answer_at(&mut self, requested: Option<Level>, reply: ReplyAt) {
+        let reply = reply.naming(requested.map(|level| level.max(Level::Durable)));
+        if self.awaits_replication(requested) {
             self.notify(Notice::Replicate(reply));
         } else {
             reply.answer(&mut self.outbox);
@@ -382,7 +382,7 @@ impl Context {
     }
 
     /// The error for a request that arrives while the broker starts or stops, or after it has halted.
-    pub(crate) fn refusal(&self) -> RequestError {
+    pub(crate) fn not_serving_error(&self) -> RequestError {
         match self.phase {
             // P19. A client that knows no better sees any halt, and so does not take the request for refused. Released
             // clients look for the first word of the sentence.

@@ -38,7 +38,7 @@ pub(crate) enum Notice {
     Ready(LogKey),
 
     /// A topic may take more than before, or is new. Dead letters wait for that.
-    Room,
+    FreeSpace,
     /// The durable watermark of a log has moved.
     Durable(LogKey),
     /// A topic has a new closed segment.

@@ -78,18 +78,18 @@ impl Timers {
         self.0.remove(&(at, timer));
     }
 
-    /// Moves a timer whose owner keeps its time in `armed`. `None`: it is not set.
-    pub(crate) fn reset(&mut self, armed: &mut Option<Instant>, at: Option<Instant>, timer: Timer) {
-        if *armed != at {
-            core::mem::replace(armed, at).into_iter().for_each(|before| self.remove(before, timer));
+    /// Moves a timer whose owner keeps its time in `current`. `None`: it is not set.
+    pub(crate) fn reset(&mut self, current: &mut Option<Instant>, at: Option<Instant>, timer: Timer) {
+        if *current != at {
+            core::mem::replace(current, at).into_iter().for_each(|before| self.remove(before, timer));
             at.into_iter().for_each(|at| self.set(at, timer));
         }
     }
 
     /// Like [`Timers::reset`], unless the timer fires earlier anyway.
-    pub(crate) fn advance(&mut self, armed: &mut Option<Instant>, at: Instant, timer: Timer) {
-        if armed.is_none_or(|armed| at < armed) {
-            self.reset(armed, Some(at), timer);
+    pub(crate) fn advance(&mut self, current: &mut Option<Instant>, at: Instant, timer: Timer) {
+        if current.is_none_or(|current| at < current) {
+            self.reset(current, Some(at), timer);
         }
     }
 

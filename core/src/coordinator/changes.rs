@@ -13,7 +13,7 @@ pub(super) struct MemberChanges(Option<OrderedSet<String>>);
 
 impl MemberChanges {
     /// `members`: how many the group has. No more ids are kept, so the memory of the members covers them (P13).
-    pub(super) fn note(&mut self, id: &str, members: usize) {
+    pub(super) fn add_member(&mut self, id: &str, members: usize) {
         if let Some(ids) = &mut self.0 {
             ids.insert(id.into());
         }

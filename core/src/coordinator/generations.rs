@@ -20,7 +20,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::effect::FieldValue;
 use crate::error::RequestError;
-use crate::format::group_commit::shown_name;
+use crate::format::group_commit::rendered_name;
 use crate::format::group_parts::MembersRoot;
 use crate::format::message::Batch;
 use crate::log::LogHandle;
@@ -118,7 +118,7 @@ impl Generations {
     pub(super) fn found(&mut self, cx: &mut Context, name: &Arc<str>, log: MemberLog) {
         if let MembersRoot::Unstored { wait_ms } = log.root() {
             self.held.insert(name.clone(), cx.now().after_ms(wait_ms));
-            let group = FieldValue::Text(shown_name(name));
+            let group = FieldValue::Text(rendered_name(name));
             cx.report("GROUP_NOT_RESTORED", [("group", group), ("waitMs", FieldValue::Number(wait_ms))]);
         }
         self.entries.insert(name.clone(), GroupGeneration { log, ..GroupGeneration::default() });
@@ -212,7 +212,7 @@ impl Generations {
         }
     }
 
-    pub(super) fn report_no_room(&mut self, cx: &mut Context, name: &str) {
+    pub(super) fn report_no_space(&mut self, cx: &mut Context, name: &str) {
         self.report(cx, name, "the disk has no room; its members get no new partitions until you make some");
     }
 
@@ -249,7 +249,7 @@ impl Generations {
             None => self.write_root(sink, name, MembersRoot::NoMembers),
         };
         if let Err(NotAppended::Refused(_)) = result {
-            self.report_no_room(sink.cx, name);
+            self.report_no_space(sink.cx, name);
         }
         self.update_lists(name);
         result
@@ -371,7 +371,7 @@ impl Generations {
         let mut messages = CommitBatch::default();
         messages.batch = batch;
         if !sink.store.append_unawaited(sink.cx, sink.partitions, messages).map_err(NotAppended::Refused)? {
-            return Err(NotAppended::Wait(WakeCondition::Room(log.key())));
+            return Err(NotAppended::Wait(WakeCondition::FreeSpace(log.key())));
         }
         let version = self.entries[name].appended;
         self.in_flight.push_back(UnforcedBatch { group: name.clone(), version, end: log.next(), bytes });
@@ -418,7 +418,7 @@ impl Generations {
 
     fn report(&mut self, cx: &mut Context, name: &str, reason: &str) {
         if !core::mem::replace(&mut self.entry(name).is_reported, true) {
-            let group = FieldValue::Text(shown_name(name));
+            let group = FieldValue::Text(rendered_name(name));
             cx.report("GROUP_NOT_STORED", [("group", group), ("reason", FieldValue::Text(reason.into()))]);
         }
     }

@@ -394,7 +394,7 @@ impl ClassicGroup {
         let mut old = before.and_then(|id| self.members.remove_entry(&id));
         if !old.as_mut().is_some_and(|(before, old)| *before == id && member.follow(old)) {
             for changed in old.iter().map(|(before, _)| before).chain([&id]) {
-                self.changes.note(changed, count);
+                self.changes.add_member(changed, count);
             }
         }
         if let Some((before, mut old)) = old {
@@ -492,7 +492,7 @@ impl ClassicGroup {
         self.has_changed = true;
         let count = self.members.len();
         for (id, _) in self.members.iter().filter(|(_, it)| it.waiting.is_none()) {
-            self.changes.note(id, count);
+            self.changes.add_member(id, count);
         }
         self.members.retain(|_, member| member.waiting.is_some() || member.join.who.instance.is_some());
         self.until = Some(cx.now().after_ms(self.rebalance_ms().max(1)));
@@ -588,7 +588,7 @@ impl ClassicGroup {
             let assignment = by_id.get(id).copied().cloned().unwrap_or_default();
             if !member.edits.add(0, &member.assignment, &assignment) {
                 member.edits = Edits::default();
-                self.changes.note(id, count);
+                self.changes.add_member(id, count);
             }
             member.assignment = assignment;
         }
@@ -623,7 +623,7 @@ impl ClassicGroup {
         let who = MemberIdentity { member: named.unwrap_or(&who.member).clone(), ..who.clone() };
         self.member(&who)?.answer(cx, |_| Err(KafkaError::UnknownMember));
         self.members.remove(&who.member);
-        self.changes.note(&who.member, self.members.len());
+        self.changes.add_member(&who.member, self.members.len());
         self.has_changed = true;
         self.prepare(cx, 0);
         self.complete_if_joined(cx);
@@ -639,7 +639,7 @@ impl ClassicGroup {
         let is_expired =
             |member: &ClassicMember| member.waiting.is_none() && (member.expires <= now || has_not_assigned);
         for (id, _) in self.members.extract_if(|_, member| is_expired(member)) {
-            self.changes.note(&id, before);
+            self.changes.add_member(&id, before);
         }
         if is_over && self.state == GroupState::Preparing {
             return self.complete(cx);

@@ -119,7 +119,7 @@ impl CommitLoader {
         let log = partitions.named(KAFKA_COMMITS).expect("it can't be deleted").log().clone();
         if delivered.damage.is_some() && self.damage.is_none() {
             cx.notify(Notice::Damaged);
-            let reason = delivered.damage.iter().map(|it| ("reason", FieldValue::Text(it.sentence.clone())));
+            let reason = delivered.damage.iter().map(|it| ("reason", FieldValue::Text(it.message.clone())));
             cx.report("CORRUPT_RECORD", reason.collect::<Vec<_>>());
         }
         self.damage = delivered.damage;
@@ -145,7 +145,7 @@ impl CommitLoader {
     }
 
     fn read(&mut self, cx: &mut Context, log: &LogHandle, next: u64, hint: Option<Hint>, after_ns: u64) {
-        let wanted = ReadRequest {
+        let request = ReadRequest {
             next,
             limit: log.durable().0,
             messages_max: u64::MAX,
@@ -157,7 +157,7 @@ impl CommitLoader {
             if after_ns > 0 {
                 io.sleep(after_ns).await;
             }
-            read::deliver(io, shared, wanted).await
+            read::deliver(io, shared, request).await
         });
     }
 

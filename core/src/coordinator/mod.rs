@@ -229,9 +229,9 @@ impl Coordinator {
     /// The broker stops, so those who wait for other members, or for a queued marker, wait in vain.
     pub(crate) fn stop(&mut self, cx: &mut Context, partitions: &Partitions) {
         self.check_markers(cx, partitions);
-        let refusal = cx.refusal();
+        let error = cx.not_serving_error();
         for group in self.groups.values_mut().filter_map(|(members, ..)| members.classic().ok()) {
-            group.refuse_waiting(cx, &refusal);
+            group.refuse_waiting(cx, &error);
         }
     }
 
@@ -344,7 +344,7 @@ impl Coordinator {
             KafkaGroupCommand::StoreCommits { who, commits } => {
                 match self.change(cx, partitions, name, |group, cx| group.check_commit(cx, who, commits)) {
                     Ok(()) => return self.commit(cx, partitions, op, name, commits),
-                    Err(refusal) => Err(refusal),
+                    Err(error) => Err(error),
                 }
             }
             KafkaGroupCommand::Settle => return Ok(self.store.settle(cx, op)),

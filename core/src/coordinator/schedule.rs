@@ -135,7 +135,7 @@ impl Coordinator {
             return Ok(HandlerOutcome::Done(Reply::MembersStored { is_durable: true }));
         }
         if wait.is_repeated && !log.has_space() {
-            self.generations.report_no_room(cx, name);
+            self.generations.report_no_space(cx, name);
             return Err(RequestError::new(Code::DiskFull, "no room to store the members of the group; try again"));
         }
         let deadline = Some(self.store_deadline(cx, partitions, op, name, wait));

@@ -217,7 +217,7 @@ impl ShareSessions {
             && let Err(error) =
                 cx.memory.admit(StateGrowth { object: format_args!("share sessions"), bytes, added_bytes })
         {
-            error.sentence
+            error.message
         } else {
             return Ok(());
         };

@@ -136,7 +136,7 @@ impl CommitStore {
             }
         }
         if !self.register(cx, partitions, group, topics, commits.len())? {
-            return Ok(HandlerOutcome::wait([WakeCondition::Room(own_partition(partitions).log().key())]));
+            return Ok(HandlerOutcome::wait([WakeCondition::FreeSpace(own_partition(partitions).log().key())]));
         }
         self.append(cx, partitions, op, batch)
     }

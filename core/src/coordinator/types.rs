@@ -39,12 +39,14 @@ impl Coordinator {
         record.is_share_group && self.is_share_group(name) && !used.any(|partition| partition.has_queue(&queue))
     }
 
-    fn check_type(&self, name: &Arc<str>, wanted: GroupType) -> Result<(), KafkaError> {
+    fn check_type(&self, name: &Arc<str>, requested: GroupType) -> Result<(), KafkaError> {
         let has_commits = || self.store.index.active_ms(name).is_some() || self.store.is_committing(name);
         match self.fixed_type(name) {
-            Some(GroupType::Classic) if wanted == GroupType::Share => Err(KafkaError::OtherType(GroupType::Consumer)),
-            Some(other) if other != wanted => Err(KafkaError::OtherType(other)),
-            None if wanted == GroupType::Share && has_commits() => Err(KafkaError::OtherType(GroupType::Consumer)),
+            Some(GroupType::Classic) if requested == GroupType::Share => {
+                Err(KafkaError::OtherType(GroupType::Consumer))
+            }
+            Some(other) if other != requested => Err(KafkaError::OtherType(other)),
+            None if requested == GroupType::Share && has_commits() => Err(KafkaError::OtherType(GroupType::Consumer)),
             _ => Ok(()),
         }
     }

@@ -11,7 +11,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::context::timers::Timer;
 use crate::effect::FieldValue;
-use crate::format::group_commit::{CommitKey, CommitValue, push_loss, shown_name};
+use crate::format::group_commit::{CommitKey, CommitValue, push_loss, rendered_name};
 use crate::format::layout::KAFKA_COMMITS;
 use crate::ordered::OrderedMap;
 use crate::partition::Partitions;
@@ -54,13 +54,13 @@ impl Upkeep {
     /// Sets the timer, if there is work or groups can expire.
     pub(super) fn set_timer(&mut self, cx: &mut Context, store: &CommitStore) {
         if !store.outdated.is_empty() || !self.losses.is_empty() {
-            self.arm_in(cx, PAUSE_MS);
+            self.set_timer_in(cx, PAUSE_MS);
         } else if cx.config.kafka_group_expiry_ms > 0 && store.index.groups().next().is_some() {
-            self.arm_in(cx, look_ms(cx));
+            self.set_timer_in(cx, look_ms(cx));
         }
     }
 
-    fn arm_in(&mut self, cx: &mut Context, ms: u64) {
+    fn set_timer_in(&mut self, cx: &mut Context, ms: u64) {
         if cx.is_serving() && !self.is_loading {
             cx.timers.advance(&mut self.timer, cx.now().after_ms(ms), Timer::Commits);
         }
@@ -83,7 +83,7 @@ impl Upkeep {
         // Crash story: the commits of a topic were deleted, and the power failed before its directory was renamed. The
         // topic was back without them (P5).
         if is_deleting || log.durable() < self.end {
-            return self.arm_in(cx, PAUSE_MS);
+            return self.set_timer_in(cx, PAUSE_MS);
         }
         self.refresh(cx, store, with_members);
         let mut batch = outdated(partitions, store);
@@ -102,10 +102,10 @@ impl Upkeep {
             self.end = log.next();
             self.losses.drain(..losses);
             for group in expired {
-                cx.report("GROUP_EXPIRED", [("group", FieldValue::Text(shown_name(&group)))]);
+                cx.report("GROUP_EXPIRED", [("group", FieldValue::Text(rendered_name(&group)))]);
             }
         }
-        self.arm_in(cx, if appended.is_ok() { PAUSE_MS } else { RETRY_MS });
+        self.set_timer_in(cx, if appended.is_ok() { PAUSE_MS } else { RETRY_MS });
     }
 
     /// Has a message written again for each group with members whose last one is a quarter of the expiry old.

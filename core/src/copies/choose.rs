@@ -125,23 +125,23 @@ pub type Chooser = Tool<Choice>;
 
 impl Chooser {
     /// Creates a chooser. It begins with the event `Start`.
-    pub fn new(given: ConfiguredPlaces) -> Chooser {
-        Tool::running(|io| choose(io, given, false, None))
+    pub fn new(configured: ConfiguredPlaces) -> Chooser {
+        Tool::running(|io| choose(io, configured, false, None))
     }
 
     /// As [`Chooser::new`], but it refuses to begin without any data, as it would if no disk is mounted.
-    pub fn requiring_data(given: ConfiguredPlaces) -> Chooser {
-        Tool::running(|io| choose(io, given, true, None))
+    pub fn requiring_data(configured: ConfiguredPlaces) -> Chooser {
+        Tool::running(|io| choose(io, configured, true, None))
     }
 
     /// Creates a chooser for a process of a pair that was the standby. It takes over if the standby has decided to.
-    pub fn in_pair(mut given: ConfiguredPlaces, succession: Succession) -> Chooser {
-        given.store.iter_mut().for_each(|store| store.take_over = succession.known().from.is_some());
+    pub fn in_pair(mut configured: ConfiguredPlaces, succession: Succession) -> Chooser {
+        configured.store.iter_mut().for_each(|store| store.take_over = succession.known().from.is_some());
         // The last bit says which of the two nodes this is for Kafka's clients.
         let is_second = succession.known().from.is_some_and(|set| set[15] & 1 == 0);
-        given.entropy[15] = given.entropy[15] & !1 | u8::from(is_second);
+        configured.entropy[15] = configured.entropy[15] & !1 | u8::from(is_second);
         succession.known().is_same_as_store = false;
-        Tool::running(|io| choose(io, given, false, Some(succession)))
+        Tool::running(|io| choose(io, configured, false, Some(succession)))
     }
 }
 
@@ -173,26 +173,26 @@ enum ChoiceError {
 
 async fn choose(
     io: Io,
-    mut given: ConfiguredPlaces,
+    mut configured: ConfiguredPlaces,
     requires_data: bool,
     pair: Option<Succession>,
 ) -> Result<Choice, String> {
     let mut unmarked = Vec::new();
     // Each round leaves out a directory that has failed.
     loop {
-        match try_to_choose(&io, &given, requires_data, pair.as_ref(), &mut unmarked).await {
+        match try_to_choose(&io, &configured, requires_data, pair.as_ref(), &mut unmarked).await {
             Ok(choice) => return Ok(choice),
-            Err(ChoiceError::Failed(copy, reason)) if given.directories.len() > 1 => {
-                given.directories[copy.0 as usize].unusable = Some(reason);
+            Err(ChoiceError::Failed(copy, reason)) if configured.directories.len() > 1 => {
+                configured.directories[copy.0 as usize].unusable = Some(reason);
             }
-            Err(ChoiceError::Failed(_, sentence) | ChoiceError::Unclear(sentence)) => return Err(sentence),
+            Err(ChoiceError::Failed(_, message) | ChoiceError::Unclear(message)) => return Err(message),
         }
     }
 }
 
-async fn look_at_all(io: &Io, given: &ConfiguredPlaces) -> Result<Vec<UsableDirectory>, ChoiceError> {
+async fn look_at_all(io: &Io, configured: &ConfiguredPlaces) -> Result<Vec<UsableDirectory>, ChoiceError> {
     let mut found = Vec::new();
-    for (copy, directory) in (0..).map(CopyId).zip(&given.directories) {
+    for (copy, directory) in (0..).map(CopyId).zip(&configured.directories) {
         if directory.unusable.is_none() {
             let membership = look(io, copy, &directory.name).await?;
             let is_repaired = membership.is_some_and(|it| it.clean)
@@ -208,12 +208,12 @@ async fn look_at_all(io: &Io, given: &ConfiguredPlaces) -> Result<Vec<UsableDire
 /// case the broker serves, and tries the store again meanwhile.
 async fn ask_store(
     io: &Io,
-    given: &ConfiguredPlaces,
+    configured: &ConfiguredPlaces,
     pair: Option<&Succession>,
     found: &mut Vec<UsableDirectory>,
 ) -> Result<Option<Membership>, ChoiceError> {
-    let Some(store) = &given.store else { return Ok(None) };
-    let id = CopyId(given.directories.len() as u32);
+    let Some(store) = &configured.store else { return Ok(None) };
+    let id = CopyId(configured.directories.len() as u32);
     let there = store::look(&io.on_copy(id)).await;
     let has_messages = found.iter().any(|found| found.data().is_some());
     if has_messages {
@@ -233,20 +233,20 @@ async fn ask_store(
              to be the standby of its broker, say --pair"
         ))),
         // A directory that can't be used now may have newer messages.
-        (Some(_), true) if found.len() < given.directories.len() => Err(ChoiceError::Unclear(format!(
+        (Some(_), true) if found.len() < configured.directories.len() => Err(ChoiceError::Unclear(format!(
             "there are messages in none of the directories that can be used{}",
-            reasons(given)
+            reasons(configured)
         ))),
         (Some(before), true) => {
-            let taken = take_over(io, id, before, given.entropy, store.last_sign.as_deref(), pair).await;
+            let taken = take_over(io, id, before, configured.entropy, store.last_sign.as_deref(), pair).await;
             taken.map_err(|error| match error {
                 ResyncError::Source(error) => ChoiceError::Unclear(format!("{name} can't be taken over: {error}")),
                 ResyncError::Destination(error) => {
-                    let into = &given.directories[0].name;
+                    let into = &configured.directories[0].name;
                     ChoiceError::Unclear(format!("{name} can't be taken over into {into}: {error}"))
                 }
             })?;
-            *found = look_at_all(io, given).await?;
+            *found = look_at_all(io, configured).await?;
             store::look(&io.on_copy(id)).await.map_err(|error| ChoiceError::Unclear(error.to_string()))
         }
     }
@@ -268,30 +268,30 @@ fn ignore_own_marks(found: &mut [UsableDirectory], unmarked: &mut Vec<CopyId>) {
 
 async fn try_to_choose(
     io: &Io,
-    given: &ConfiguredPlaces,
+    configured: &ConfiguredPlaces,
     requires_data: bool,
     pair: Option<&Succession>,
     unmarked: &mut Vec<CopyId>,
 ) -> Result<Choice, ChoiceError> {
-    let mut found = look_at_all(io, given).await?;
+    let mut found = look_at_all(io, configured).await?;
     ignore_own_marks(&mut found, unmarked);
-    let in_store = ask_store(io, given, pair, &mut found).await?;
-    let chosen = pick(io, &found, given).await.map_err(ChoiceError::Unclear)?;
+    let in_store = ask_store(io, configured, pair, &mut found).await?;
+    let chosen = pick(io, &found, configured).await.map_err(ChoiceError::Unclear)?;
     if requires_data && chosen.data().is_none() {
-        let names: Vec<&str> = given.directories.iter().map(|directory| &directory.name[..]).collect();
+        let names: Vec<&str> = configured.directories.iter().map(|directory| &directory.name[..]).collect();
         return Err(ChoiceError::Unclear(format!(
             "there is no data in {}; mount the disks; or, to begin anew, start once with --require-data=off",
             names.join(" or ")
         )));
     }
     let before = chosen.data().unwrap_or_default();
-    let store_id = CopyId(given.directories.len() as u32);
-    if let Some(store) = &given.store {
+    let store_id = CopyId(configured.directories.len() as u32);
+    if let Some(store) = &configured.store {
         let checked =
             store::check(&io.on_copy(chosen.copy), &io.on_copy(store_id), &store.name, before, in_store).await;
         checked.unwrap_or(Ok(())).map_err(ChoiceError::Unclear)?;
     }
-    let is_alone = given.directories.len() == 1 && given.store.is_none();
+    let is_alone = configured.directories.len() == 1 && configured.store.is_none();
     if is_alone && before.run == 0 {
         // The directory was never a copy and has no copies, so it needs no run.
         return Ok(Choice {
@@ -303,8 +303,8 @@ async fn try_to_choose(
             last: io.last_numbers(),
         });
     }
-    let membership = begin(io, given, &found, chosen).await?;
-    let copies = (0..).map(CopyId).zip(&given.directories).filter(|(copy, _)| *copy != chosen.copy);
+    let membership = begin(io, configured, &found, chosen).await?;
+    let copies = (0..).map(CopyId).zip(&configured.directories).filter(|(copy, _)| *copy != chosen.copy);
     let copies = copies.map(|(copy, directory)| {
         let found = found.iter().find(|found| found.copy == copy);
         let other = found.and_then(|found| found.membership).unwrap_or_default();
@@ -317,7 +317,7 @@ async fn try_to_choose(
             left_out: directory.unusable.clone().or_else(|| is_ahead.then(is_ahead_of_others)),
         }
     });
-    let store = given.store.iter().map(|store| StartOfCopy {
+    let store = configured.store.iter().map(|store| StartOfCopy {
         copy: store_id,
         name: store.name.clone(),
         membership: in_store.unwrap_or_default(),
@@ -329,7 +329,7 @@ async fn try_to_choose(
         name: chosen.name.clone(),
         membership,
         copies: copies.chain(store).collect(),
-        instead: membership.is_taking_over() && given.directories.len() > 1,
+        instead: membership.is_taking_over() && configured.directories.len() > 1,
         last: io.last_numbers(),
     })
 }
@@ -351,7 +351,7 @@ pub(super) async fn look_at_replacement(
 
 /// Reads a directory's membership, or returns an error message. `None`: the directory is empty.
 pub(crate) async fn look_at_directory(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, String> {
-    look(io, copy, name).await.map_err(|(ChoiceError::Failed(_, sentence) | ChoiceError::Unclear(sentence))| sentence)
+    look(io, copy, name).await.map_err(|(ChoiceError::Failed(_, message) | ChoiceError::Unclear(message))| message)
 }
 
 fn is_ahead_of_others() -> String {
@@ -372,7 +372,7 @@ fn may_be_behind(chosen: Membership, found: &[UsableDirectory], directories: u64
 /// Begins a new run with the chosen directory alone. The others join it when they have everything.
 async fn begin(
     io: &Io,
-    given: &ConfiguredPlaces,
+    configured: &ConfiguredPlaces,
     found: &[UsableDirectory],
     chosen: &UsableDirectory,
 ) -> Result<Membership, ChoiceError> {
@@ -391,9 +391,9 @@ async fn begin(
             if copy == chosen.copy { Membership { tried: run, ..membership } } else { membership.passed_over(run) };
         write(copy, marked).await?;
     }
-    let directories = given.directories.len() as u64;
+    let directories = configured.directories.len() as u64;
     let membership = Membership {
-        set: if before.run == 0 { given.entropy } else { before.set },
+        set: if before.run == 0 { configured.entropy } else { before.set },
         run,
         begun: before.served_run(),
         tried: run,
@@ -403,7 +403,7 @@ async fn begin(
         alone: before.run == 0 || before.alone || directories == 1,
         stored: before.stored,
         directories,
-        needed: given.needed.of(directories),
+        needed: configured.needed.of(directories),
     };
     let serving = io.on_copy(chosen.copy);
     write(chosen.copy, membership).await?;
@@ -464,11 +464,11 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, C
 async fn pick<'a>(
     io: &Io,
     found: &'a [UsableDirectory],
-    given: &ConfiguredPlaces,
+    configured: &ConfiguredPlaces,
 ) -> Result<&'a UsableDirectory, String> {
     let data: Vec<(&UsableDirectory, Membership)> =
         found.iter().filter_map(|found| Some((found, found.data()?))).collect();
-    let Some((one, known)) = data.first() else { return pick_empty(found, given) };
+    let Some((one, known)) = data.first() else { return pick_empty(found, configured) };
     if let Some(((plain, _), (copy, _))) =
         data.iter().find(|(_, it)| it.run == 0).zip(data.iter().find(|(_, it)| it.run > 0))
     {
@@ -489,11 +489,11 @@ async fn pick<'a>(
     let newest = data.iter().map(|(_, it)| it.run).max().unwrap_or(0);
     let newest: Vec<&(&UsableDirectory, Membership)> = data.iter().filter(|(_, it)| it.run == newest).collect();
     let last = newest[0].1;
-    let directories = given.directories.len() as u64;
+    let directories = configured.directories.len() as u64;
     // An operator who names only one directory wants that one. And a directory marked `alone` has everything.
     if directories > 1 && last.run > 0 && !last.alone {
-        let wanted = Membership { directories, needed: given.needed.of(directories), ..last };
-        let enough = wanted.enough().max(last.enough());
+        let requested = Membership { directories, needed: configured.needed.of(directories), ..last };
+        let enough = requested.enough().max(last.enough());
         // A copy that was never complete has no messages, but it knows which runs there were.
         let known = || found.iter().filter_map(|found| found.membership);
         let there = known().count() as u64;
@@ -502,7 +502,7 @@ async fn pick<'a>(
                 "{there} of {} copies can be used, and a message that was answered REPLICATED can be in another one{}; make that available; \
                  or give up what is missing: start once with --data {} and without --copy",
                 last.directories.max(directories),
-                reasons(given),
+                reasons(configured),
                 newest[0].0.name
             ));
         }
@@ -531,24 +531,25 @@ async fn pick<'a>(
 }
 
 /// The first start of all serves from `--data`.
-fn pick_empty<'a>(found: &'a [UsableDirectory], given: &ConfiguredPlaces) -> Result<&'a UsableDirectory, String> {
+fn pick_empty<'a>(found: &'a [UsableDirectory], configured: &ConfiguredPlaces) -> Result<&'a UsableDirectory, String> {
     if let Some(unfinished) = found.iter().find(|found| found.membership.is_some()) {
         return Err(format!(
             "{} is the directory of a standby, or a copy that was not complete, and no other one can be used{}; \
              start a standby with --pair; only to begin without any messages, remove its files",
             unfinished.name,
-            reasons(given)
+            reasons(configured)
         ));
     }
     match found.first() {
-        Some(first) if found.len() == given.directories.len() => Ok(first),
-        _ => Err(format!("there are messages in none of the directories that can be used{}", reasons(given))),
+        Some(first) if found.len() == configured.directories.len() => Ok(first),
+        _ => Err(format!("there are messages in none of the directories that can be used{}", reasons(configured))),
     }
 }
 
 /// Why directories can't be used, in parentheses, for the end of an error message.
-fn reasons(given: &ConfiguredPlaces) -> String {
-    let unusable = given.directories.iter().filter_map(|of| Some(format!("{}: {}", of.name, of.unusable.as_ref()?)));
+fn reasons(configured: &ConfiguredPlaces) -> String {
+    let unusable =
+        configured.directories.iter().filter_map(|of| Some(format!("{}: {}", of.name, of.unusable.as_ref()?)));
     let reasons = unusable.collect::<Vec<_>>().join("; ");
     if reasons.is_empty() { reasons } else { format!(" ({reasons})") }
 }

@@ -256,7 +256,7 @@ impl Follower {
         self.record.take().into_iter().for_each(|followed| self.io.close(followed.file));
     }
 
-    pub(super) fn note_acknowledged(&mut self, position: u64) {
+    pub(super) fn set_acknowledged(&mut self, position: u64) {
         self.record.iter_mut().for_each(|followed| followed.record.acknowledged = position);
     }
 

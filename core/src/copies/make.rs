@@ -252,7 +252,7 @@ async fn copy_files(
             };
             let transferred = transferred.await;
             if let Err(ResyncError::Source(_)) = transferred {
-                note_unreadable(&io, copies, path).await;
+                report_unreadable(&io, copies, path).await;
             }
             transferred
         };
@@ -288,7 +288,7 @@ async fn copy_files(
 }
 
 /// Called when the primary can't read one of its files. Has the file healed for the next attempt.
-async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
+async fn report_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
     if let Some((dir, target)) = LogFile::at(path) {
         copies.borrow_mut().found_damage(dir.into(), target, None);
     } else if path == layout::HISTORY || path == layout::HISTORY_SPARE {

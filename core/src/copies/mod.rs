@@ -127,7 +127,7 @@ pub(crate) enum CopyState {
     /// A task is building the copy (`make.rs`).
     Making,
     /// The copy is complete and follows the stream. It becomes a member when the next run begins.
-    Whole,
+    Complete,
     /// The copy is a member of the current run, so it counts for `REPLICATED`.
     Member,
 }
@@ -189,7 +189,7 @@ impl Copy {
 
     /// Whether the copy has all files and follows the stream.
     fn is_complete(&self) -> bool {
-        matches!(self.state, CopyState::Whole | CopyState::Member)
+        matches!(self.state, CopyState::Complete | CopyState::Member)
     }
 }
 
@@ -331,7 +331,7 @@ pub(crate) struct Copies {
     pub(crate) is_heartbeat_due: bool,
     waiting_bytes_max: u64,
     /// Until this time the store sets the pace, because a client has requested `REPLICATED` (`store_lag.rs`).
-    store_wanted_until_ns: u64,
+    store_paces_until_ns: u64,
     /// Until this time the producers that wait for the store are slowed down, because it has lagged.
     store_behind_until_ns: u64,
     memory: Memory,
@@ -419,7 +419,7 @@ impl Copies {
             run_begun: (0, 0),
             run_after_ns: 0,
             is_heartbeat_due: false,
-            store_wanted_until_ns: 0,
+            store_paces_until_ns: 0,
             store_behind_until_ns: 0,
             memory: memory.clone(),
             waiting_bytes_max: if memory_bytes == 0 {
@@ -607,7 +607,7 @@ impl Copies {
     /// lags too far and does not set the pace: its queued effects would take too much memory, so the caller has it
     /// rebuilt from the files.
     pub(crate) fn go_on(&mut self, now_ns: u64, store_interval_ns: u64) -> Option<CopyId> {
-        self.note_lag(now_ns);
+        self.track_lag(now_ns);
         self.pace_relay(now_ns);
         let waiting = |copy: &Copy| copy.follower.as_ref().map_or(0, Follower::waiting_bytes);
         let pacing = self.copies.values().filter(|copy| self.sets_pace(copy, now_ns));
@@ -715,7 +715,7 @@ impl Copies {
         let elsewhere = in_store.max(relayed)?;
         // A copy that is about to join is waited for too: the next start may find that it is the only one in the new
         // run.
-        let joining = self.copies.values().filter(|copy| copy.state == CopyState::Whole && self.run_task.is_some());
+        let joining = self.copies.values().filter(|copy| copy.state == CopyState::Complete && self.run_task.is_some());
         let followers = members().chain(joining).filter(|copy| !copy.is_store).filter_map(|it| it.follower.as_ref());
         Some(followers.map(Follower::applied).fold(elsewhere, u64::min))
     }
@@ -781,7 +781,7 @@ impl Copies {
             && (self.is_unsettled
                 || self.is_run_due
                 || self.has_old_run(now_ns, RUN_NS_MAX / 2)
-                || self.copies.values().any(|copy| copy.state == CopyState::Whole))
+                || self.copies.values().any(|copy| copy.state == CopyState::Complete))
     }
 
     fn complete_directories(&self) -> u64 {
@@ -802,9 +802,9 @@ impl Copies {
             self.close_relay();
         }
         let copy = self.copies.get_mut(&id).expect("a copy that was configured");
-        let was_following = matches!(copy.state, CopyState::Member | CopyState::Whole);
+        let was_following = matches!(copy.state, CopyState::Member | CopyState::Complete);
         self.is_unsettled |=
-            copy.state == CopyState::Member || (copy.state == CopyState::Whole && self.run_task.is_some());
+            copy.state == CopyState::Member || (copy.state == CopyState::Complete && self.run_task.is_some());
         copy.state = CopyState::Lost { again_ns: now_ns + copy.pause_ns };
         copy.pause_ns = (copy.pause_ns * 2).min(RETRY_NS_MAX);
         if copy.is_store && self.stall.is_some() {
@@ -869,7 +869,7 @@ impl Copies {
     }
 
     /// Notes whether the store has been silent for `timeout_ms`. Returns its name if it has only now become silent.
-    pub(crate) fn note_silent_store(&mut self, now_ns: u64, timeout_ms: u64) -> Option<String> {
+    pub(crate) fn track_silent_store(&mut self, now_ns: u64, timeout_ms: u64) -> Option<String> {
         let store = self.copies.values_mut().find(|copy| copy.is_store)?;
         let is_silent = store.is_silent_for(now_ns, timeout_ms * 1_000_000);
         let is_news = is_silent && !store.is_silent;

@@ -59,7 +59,7 @@ pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), Run
     copies.is_unsettled = joined.clone().any(|id| !copies.get_mut(id).is_complete());
     for id in joined {
         let copy = copies.get_mut(id);
-        if copy.state == CopyState::Whole {
+        if copy.state == CopyState::Complete {
             debug_assert!(copy.follower.is_some(), "every member follows the stream");
             copy.state = CopyState::Member;
             copy.pause_ns = super::RETRY_NS;

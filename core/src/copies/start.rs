@@ -180,7 +180,7 @@ async fn begin_history(io: &Io, history: &mut History) -> Result<(), StorageErro
         return Ok(());
     }
     history.epoch_mut().broken_run = UNBROKEN;
-    HistoryRecorder::new(history.clone()).save_if_room(io).await
+    HistoryRecorder::new(history.clone()).save_if_space(io).await
 }
 
 /// Keeps the commit log's segments in `damaged/`. The first checkpoint frees the records of a log that has vanished,

@@ -10,7 +10,7 @@
 use super::{Copies, Copy};
 
 /// How long the store sets the pace after a request at `REPLICATED`.
-const WANTED_NS: u64 = 60_000_000_000;
+const STORE_PACES_NS: u64 = 60_000_000_000;
 /// How long producers stay slowed down after the store has lagged. The store has just caught up when they get their
 /// replies, so without this the first producer would crowd out all others.
 const BEHIND_NS: u64 = 5_000_000_000;
@@ -22,18 +22,18 @@ impl Copies {
         self.copies.values().any(|copy| copy.is_store)
     }
 
-    /// Called when a client requests `REPLICATED`. The store then sets the pace for [`WANTED_NS`].
+    /// Called when a client requests `REPLICATED`. The store then sets the pace for [`STORE_PACES_NS`].
     pub(crate) fn want_store(&mut self, now_ns: u64) {
-        self.store_wanted_until_ns = now_ns + WANTED_NS;
+        self.store_paces_until_ns = now_ns + STORE_PACES_NS;
     }
 
     /// Whether the primary waits for this copy when the copy lags too far.
     pub(super) fn sets_pace(&self, copy: &Copy, now_ns: u64) -> bool {
-        !copy.is_store || (now_ns < self.store_wanted_until_ns && !copy.is_silent && !self.is_bypassed(copy, now_ns))
+        !copy.is_store || (now_ns < self.store_paces_until_ns && !copy.is_silent && !self.is_bypassed(copy, now_ns))
     }
 
     /// Notes whether the store is so far behind that producers have to be slowed down.
-    pub(super) fn note_lag(&mut self, now_ns: u64) {
+    pub(super) fn track_lag(&mut self, now_ns: u64) {
         if self.store_follower().is_some_and(|follower| follower.waiting_bytes() > self.waiting_bytes_max / 8) {
             self.store_behind_until_ns = now_ns + BEHIND_NS;
         }

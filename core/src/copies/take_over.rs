@@ -120,7 +120,7 @@ async fn replay_relay_log(
     finish_exchange(store).await.map_err(ResyncError::Source)?;
     let (features, relay_end) = (to.features(), pair.and_then(|pair| pair.known().relay_end));
     let objection = replay::replay(store, to, relay_end).await?;
-    let is_whole = objection.is_none();
+    let is_intact = objection.is_none();
     if let Some(error) = objection.as_ref().filter(|_| pair.is_some_and(|pair| pair.known().is_ordered)) {
         let message = format!("the takeover goes on as ordered, and may lack the last answered messages: {error}");
         to.report(Report { name: "WARN", fields: Vec::from([("message", FieldValue::Text(message))]) });
@@ -129,7 +129,7 @@ async fn replay_relay_log(
     if to.features() != features {
         membership::write(to, unfinished).await.map_err(copy_failed)?;
     }
-    Ok(is_whole)
+    Ok(is_intact)
 }
 
 /// The line with which the old primary needs to set nothing aside. `None`: it was in no pair, or an earlier
@@ -162,7 +162,7 @@ async fn take_claimed(
     let alive = pair.map(Succession::taking_over);
     show_life(store.clone(), alive.clone()).await.map_err(ResyncError::Source)?;
     let had_relay_log = store.has_seen_relay_log();
-    let has_whole_log = with_heartbeats(&store, &alive, replay_relay_log(&store, &to, unfinished, pair)).await?;
+    let has_intact_log = with_heartbeats(&store, &alive, replay_relay_log(&store, &to, unfinished, pair)).await?;
     with_heartbeats(&store, &alive, bring_topics(io, id, unfinished, pair)).await?;
     if store.has_seen_relay_log() != had_relay_log {
         let detail = "a relay log was begun just before the claim; try again".into();
@@ -171,7 +171,7 @@ async fn take_claimed(
 
     write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
     let CheckedLogs { mut ends, are_intact } = with_heartbeats(&store, &alive, check_logs(&store, &to, pair)).await?;
-    if has_whole_log && are_intact {
+    if has_intact_log && are_intact {
         ends.extend(complete_line(&store, before.set, pair).await.map_err(ResyncError::Source)?);
     }
     if let Some(pair) = pair {
@@ -336,7 +336,7 @@ async fn prepare_start(to: &Io, old_set: LogId, pair: &Succession) -> IoResult<(
         (known.start_bytes, known.is_ordered, old_primary::render(old_set, &known.predecessor_link))
     };
     replace(to, layout::OLD_PRIMARY, Bytes::from(text)).await?;
-    if is_ordered { Ok(()) } else { ballast::probe_room(to, start_bytes).await }
+    if is_ordered { Ok(()) } else { ballast::probe_free_space(to, start_bytes).await }
 }
 
 /// Inspects the ends of all logs. Reads no closed segment, and leaves no file open.

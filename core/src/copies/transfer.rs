@@ -188,9 +188,9 @@ async fn salvage(from: &OpenFile, position: u64, length: u32) -> IoResult<Bytes>
     const PAGE: u32 = 4 << 10;
     let mut bytes = Vec::new();
     for at in (0..length).step_by(PAGE as usize) {
-        let wanted = PAGE.min(length - at);
-        match from.io.read(from.file, position + u64::from(at), wanted).await {
-            Err(error) if error.kind == IoErrorKind::LostContent => bytes.resize((at + wanted) as usize, 0),
+        let requested = PAGE.min(length - at);
+        match from.io.read(from.file, position + u64::from(at), requested).await {
+            Err(error) if error.kind == IoErrorKind::LostContent => bytes.resize((at + requested) as usize, 0),
             read => bytes.extend_from_slice(&read?),
         }
     }
@@ -204,21 +204,23 @@ pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), ResyncE
     let Some((own, length)) = OpenFile::open(to, &place).await.map_err(ResyncError::Destination)? else {
         return copy(store, to, path).await.map(|_| ());
     };
-    let Some((from, wanted)) = OpenFile::open(store, path).await.map_err(ResyncError::Source)? else { return Ok(()) };
-    let position = common_length(&from, &own, wanted, length).await?;
-    let end = copy_range(&from, &own, position..wanted, ReadMode::Salvaging).await?;
+    let Some((from, requested)) = OpenFile::open(store, path).await.map_err(ResyncError::Source)? else {
+        return Ok(());
+    };
+    let position = common_length(&from, &own, requested, length).await?;
+    let end = copy_range(&from, &own, position..requested, ReadMode::Salvaging).await?;
     if end < length {
         to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(ResyncError::Destination)?;
     }
     to.force(own.file).await.map_err(ResyncError::Destination)
 }
 
-/// The length of the prefix that a file in the store (`from`, of `wanted` bytes) shares with a file on a disk (`own`,
+/// The length of the prefix that a file in the store (`from`, of `requested` bytes) shares with a file on a disk (`own`,
 /// of `length` bytes), compared in whole reads.
 pub(super) async fn common_length(
     from: &OpenFile,
     own: &OpenFile,
-    wanted: u64,
+    requested: u64,
     length: u64,
 ) -> Result<u64, ResyncError> {
     let (store, to) = (&from.io, &own.io);
@@ -226,11 +228,11 @@ pub(super) async fn common_length(
     to.force(own.file).await.map_err(ResyncError::Destination)?;
     to.call(Effect::DropCache { file: own.file }).await.map_err(ResyncError::Destination)?;
     let mut position = 0;
-    while position < length.min(wanted) {
+    while position < length.min(requested) {
         let bytes =
             to.read(own.file, position, to.scaled(READ_BYTES) as u32).await.map_err(ResyncError::Destination)?;
         let read = bytes.len() as u64;
-        let is_same = read > 0 && position + read <= wanted;
+        let is_same = read > 0 && position + read <= requested;
         if !is_same || !store.compare(from.file, position, bytes).await.map_err(ResyncError::Source)? {
             break;
         }

@@ -219,15 +219,15 @@ mod tests {
 
     #[test]
     fn every_valid_frame_is_found_in_whatever_pieces() {
-        let whole = segment();
-        let mut hurt = whole.clone();
+        let intact = segment();
+        let mut hurt = intact.clone();
         hurt[35] ^= 1;
-        let mut cut = whole[..100].to_vec();
-        let mut unused = whole.clone();
+        let mut cut = intact[..100].to_vec();
+        let mut unused = intact.clone();
         unused.resize(500, 0);
         for piece in [1, 16, 29, 30, 31, 1000] {
             let frames = ["5 at 0", "6 at 30", "7 at 60", "8 at 90"];
-            assert_eq!(pieces(&whole, piece, None), [&frames[..], &["end at 120, offset 9"]].concat());
+            assert_eq!(pieces(&intact, piece, None), [&frames[..], &["end at 120, offset 9"]].concat());
             assert_eq!(pieces(&unused, piece, None), [&frames[..], &["end at 120, offset 9"]].concat());
             assert_eq!(
                 pieces(&hurt, piece, None),

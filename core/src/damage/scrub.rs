@@ -61,9 +61,9 @@ pub(crate) async fn scrub_files(
         let on = place.map_or_else(|| io.clone(), |copy| reader(&io, copy, &config));
         let mut scrub =
             DirectoryScrub { io: on, place, copies: copies.as_ref(), pace: &pace, unpaced: 0, damaged: Vec::new() };
-        for (log, small) in &logs {
+        for (log, metadata_files) in &logs {
             if let Some(log) = log.upgrade() {
-                scrub.log(&log, small).await;
+                scrub.log(&log, metadata_files).await;
             }
         }
         findings.in_root.extend(scrub.root().await.into_iter().map(|path| (path, place)));
@@ -92,16 +92,16 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
         !self.io.has_timed_out() && self.copies.zip(self.place).is_none_or(is_member)
     }
 
-    async fn log(&mut self, log: &LogHandle, small: &[MetadataFile]) {
+    async fn log(&mut self, log: &LogHandle, metadata_files: &[MetadataFile]) {
         let (dir, id) = (String::from(log.dir()), log.id());
         let segments = log.written_segments();
         let (active, durable) = (log.active_base().0, log.durable().0);
         if let Some(copies) = self.copies {
             copies.caught_up().await;
         }
-        for file in small {
+        for file in metadata_files {
             self.rest(FILE_BYTES).await;
-            if !self.counts() || (self.drop_cache(&file.path(&dir)).await && self.is_whole(file, &dir, &id).await) {
+            if !self.counts() || (self.drop_cache(&file.path(&dir)).await && self.is_intact(file, &dir, &id).await) {
                 continue;
             }
             let target = LogFile::Metadata(file.clone());
@@ -117,8 +117,8 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
             self.rest(FILE_BYTES).await;
             let records = RecordCursor::of_segment(&self.io, &dir, id, base, None);
             let has_unwritten = base == active && offsets.end.max(base) < durable;
-            let is_whole = async |scrub: &mut Self| was_read || scrub.has_all(records, offsets, has_unwritten).await;
-            if !self.counts() || (self.drop_cache(&path).await && is_whole(self).await) {
+            let is_intact = async |scrub: &mut Self| was_read || scrub.has_all(records, offsets, has_unwritten).await;
+            if !self.counts() || (self.drop_cache(&path).await && is_intact(self).await) {
                 continue;
             }
             let target = LogFile::Segment(base);
@@ -144,11 +144,13 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
 
     /// Whether a metadata file is intact. A watermark needs both slots, because a power loss can tear one. A read can
     /// see a half-done write, so a failed check is repeated once.
-    async fn is_whole(&self, file: &MetadataFile, dir: &str, id: &LogId) -> bool {
+    async fn is_intact(&self, file: &MetadataFile, dir: &str, id: &LogId) -> bool {
         let has_both =
             |content: &[u8]| matches!(Watermark::read(content), Watermark { running: Some(_), anchored: Some(_) });
         let read = async || {
-            file.whole(&self.io, dir, id).await.is_some_and(|it| *file != MetadataFile::Watermark || has_both(&it))
+            file.read_intact(&self.io, dir, id)
+                .await
+                .is_some_and(|it| *file != MetadataFile::Watermark || has_both(&it))
         };
         read().await || read().await
     }
@@ -212,6 +214,6 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
             (layout::COPIES, has_membership(layout::COPIES).await),
             (layout::COPIES_SPARE, is_store || has_membership(layout::COPIES_SPARE).await),
         ];
-        all.into_iter().filter(|(_, is_whole)| !is_whole && self.counts()).map(|(path, _)| path).collect()
+        all.into_iter().filter(|(_, is_intact)| !is_intact && self.counts()).map(|(path, _)| path).collect()
     }
 }

@@ -21,7 +21,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-pub(crate) const SHOWN_PREFIX: &str = "kafka:";
+pub(crate) const RENDERED_PREFIX: &str = "kafka:";
 /// The group that stands for those whose commits a repair may have given up.
 pub(crate) const LOST_GROUP: &str = "lost-commits";
 
@@ -30,8 +30,8 @@ const WHOLE_TOPIC: &str = "*";
 const LOSS: &str = "lost";
 
 /// The escaped name of a group beside those of other protocols, and in rights.
-pub(crate) fn shown_name(group: &str) -> String {
-    names::escape(&format!("{SHOWN_PREFIX}{group}")).into()
+pub(crate) fn rendered_name(group: &str) -> String {
+    names::escape(&format!("{RENDERED_PREFIX}{group}")).into()
 }
 
 /// A commit or a registration.

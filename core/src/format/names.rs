@@ -104,20 +104,20 @@ pub fn unescape(escaped: &str) -> Cow<'_, str> {
 ///
 /// Only a name that stands as a word of its own is changed. So paths, quoted input and requests such as `CREATE @a%3Ab`
 /// stay right. A name with a control character stays escaped, because it could break the line.
-pub(crate) fn unescape_in_sentence(sentence: &str) -> String {
-    if !sentence.contains('%') {
-        return sentence.into();
+pub(crate) fn unescape_in_error_message(message: &str) -> String {
+    if !message.contains('%') {
+        return message.into();
     }
-    let mut shown = String::with_capacity(sentence.len());
-    for word in sentence.split_inclusive(' ') {
+    let mut rendered = String::with_capacity(message.len());
+    for word in message.split_inclusive(' ') {
         // After a name may come punctuation, or the number of a partition.
         let (name, after) = word.split_at(word.find([' ', ',', ';', ':', ')', '#']).unwrap_or(word.len()));
         let unescaped = unescape(name);
         let is_shown = is_escaped(name) && !unescaped.contains(char::is_control);
-        shown.push_str(if is_shown { &unescaped } else { name });
-        shown.push_str(after);
+        rendered.push_str(if is_shown { &unescaped } else { name });
+        rendered.push_str(after);
     }
-    shown
+    rendered
 }
 
 /// Whether this is what [`escape`] makes of a name.
@@ -148,15 +148,15 @@ mod tests {
 
     #[test]
     fn a_sentence_shows_names_as_users_write_them() {
-        for (sentence, shown) in [
+        for (message, rendered) in [
             ("topic orders%231 has no group kafka%3Abilling; see", "topic orders#1 has no group kafka:billing; see"),
             ("name a%3Ab#0 to a%3Ab#3", "name a:b#0 to a:b#3"),
             ("topic a%2520b: damaged", "topic a%20b: damaged"),
         ] {
-            assert_eq!(unescape_in_sentence(sentence), shown);
+            assert_eq!(unescape_in_error_message(message), rendered);
         }
         for kept in ["CREATE @a%3Ab", "topics/a%3Ab/log: full", "`a%3Ab` is no number", "topic a%0Ab", "90 % of 100%"] {
-            assert_eq!(unescape_in_sentence(kept), kept);
+            assert_eq!(unescape_in_error_message(kept), kept);
         }
     }
 

@@ -207,7 +207,7 @@ impl QueueState {
                 if !self.may_lack_records {
                     self.backlog.remove_all(page.clone());
                 }
-                entries.into_iter().try_for_each(|entry| self.note(entry))?;
+                entries.into_iter().try_for_each(|entry| self.add_entry(entry))?;
                 let errors = errors.into_iter().filter(|(offset, _)| self.replayed.pending.contains_key(offset));
                 self.errors.extend(errors.map(|(offset, text)| (offset, text.into())));
                 if self.unrepeated.is_some_and(|from| page.contains(&from)) {
@@ -255,7 +255,7 @@ impl QueueState {
         Some(())
     }
 
-    fn note(&mut self, mut entry: BacklogEntry) -> Option<()> {
+    fn add_entry(&mut self, mut entry: BacklogEntry) -> Option<()> {
         self.replayed.reach(entry.offset)?;
         self.replayed.next = self.replayed.next.max(entry.offset.checked_add(1)?);
         if !entry.is_taken() {

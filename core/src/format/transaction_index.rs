@@ -72,13 +72,13 @@ impl TransactionIndex {
     #[inline]
     pub fn add_frame(&mut self, segment: u64, frame: &Frame<'_>) {
         if frame.is_transactional() && frame.offset >= self.end {
-            self.note_transactional(segment, frame);
+            self.track_transactional(segment, frame);
         }
     }
 
     /// Takes note of a run that ends at this offset. If healing has brought it, it can stand for the commit of a
     /// transaction that seems open, and whose records need no marker any more. An abort must not hide their offsets.
-    pub(crate) fn note_run(&mut self, end: u64) {
+    pub(crate) fn track_run(&mut self, end: u64) {
         if end > self.end {
             self.unseen_below = self.unseen_below.max(end);
             for open in self.open.values_mut() {
@@ -88,17 +88,17 @@ impl TransactionIndex {
         }
     }
 
-    fn note_transactional(&mut self, segment: u64, frame: &Frame<'_>) {
+    fn track_transactional(&mut self, segment: u64, frame: &Frame<'_>) {
         let Some(batch) = frame.record_batch() else { return };
         if let Some(marker) = batch.marker() {
-            self.note_marker(segment, frame.offset, marker);
+            self.track_marker(segment, frame.offset, marker);
         } else if let Some(transaction) = batch.transaction() {
             let offsets = frame.offset..frame.offset + frame.count;
-            self.note_records(segment, offsets, transaction, batch.head.producer_epoch);
+            self.track_records(segment, offsets, transaction, batch.head.producer_epoch);
         }
     }
 
-    pub(crate) fn note_records(&mut self, segment: u64, offsets: Range<u64>, transaction: TransactionKey, epoch: i16) {
+    pub(crate) fn track_records(&mut self, segment: u64, offsets: Range<u64>, transaction: TransactionKey, epoch: i16) {
         let head = OpenTransaction { transaction, producer_epoch: epoch, first_offset: offsets.start };
         let mut open = self.take_open(transaction).unwrap_or(OpenEntry { head, records: OffsetTally::default() });
         self.advance(offsets.clone());
@@ -106,7 +106,7 @@ impl TransactionIndex {
         self.put_open(open);
     }
 
-    pub(crate) fn note_marker(&mut self, segment: u64, offset: u64, marker: Marker) {
+    pub(crate) fn track_marker(&mut self, segment: u64, offset: u64, marker: Marker) {
         let open = self.take_open(marker.transaction);
         let mut hidden = OffsetTally::default();
         if !marker.commits {

@@ -134,12 +134,12 @@ impl Io {
         memory_bytes: usize,
         function: impl FnOnce() -> T + Send + Sync + 'static,
     ) -> T {
-        let (prepared, promised) = prepare(memory_bytes, function);
+        let (prepared, pending_output) = prepare(memory_bytes, function);
         let id = self.park();
         self.hand_off(id, Waiter::Task, prepared);
         // This is no effect, and can't fail.
         let _ = self.wait(id).await;
-        promised.take()
+        pending_output.take()
     }
 
     pub(crate) fn compute_for_script(&self, connection: ConnectionId, prepared: Prepared) {

@@ -434,7 +434,7 @@ impl Io {
         for field in &mut report.fields {
             match field {
                 ("topic" | "group" | "queue", FieldValue::Text(text)) => *text = names::unescape(text).into_owned(),
-                ("reason", FieldValue::Text(text)) => *text = names::unescape_in_sentence(text),
+                ("reason", FieldValue::Text(text)) => *text = names::unescape_in_error_message(text),
                 _ => {}
             }
         }
@@ -544,7 +544,7 @@ impl Io {
         self.shared.borrow().format.clone().filter(|_| self.copy.is_none())
     }
 
-    pub(crate) fn note_format(&self, file: &[u8]) {
+    pub(crate) fn remember_format(&self, file: &[u8]) {
         if self.copy.is_none() {
             self.shared.borrow_mut().format = Some(Bytes::copy_from_slice(file));
         }
@@ -566,7 +566,7 @@ impl Io {
         self.shared.borrow().has_seen_relay_log
     }
 
-    pub(crate) fn note_relay_log(&self) {
+    pub(crate) fn remember_relay_log(&self) {
         self.shared.borrow_mut().has_seen_relay_log = true;
     }
 

@@ -74,8 +74,8 @@ pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, I
 }
 
 /// As [`read_whole`], but only up to 1 MiB.
-pub(crate) async fn read_small(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
-    try_twice(io, async || read_small_once(io, path).await).await
+pub(crate) async fn read_metadata_file(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
+    try_twice(io, async || read_metadata_file_once(io, path).await).await
 }
 
 async fn try_twice<T>(io: &Io, read: impl AsyncFn() -> Result<T, IoError>) -> Result<T, IoError> {
@@ -85,7 +85,7 @@ async fn try_twice<T>(io: &Io, read: impl AsyncFn() -> Result<T, IoError>) -> Re
     }
 }
 
-async fn read_small_once(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
+async fn read_metadata_file_once(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
     let (file, length) = match io.open(path.into()).await {
         Err(error) if error.kind == IoErrorKind::NotFound => return Ok(None),
         opened => opened?,

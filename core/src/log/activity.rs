@@ -42,7 +42,7 @@ impl Activity {
 
     /// A message was published, or something else in the log's directory is changed.
     #[inline]
-    pub(super) fn note_change(&mut self, now_ns: u64) {
+    pub(super) fn record_change(&mut self, now_ns: u64) {
         self.last_change_ns = now_ns;
     }
 

@@ -37,10 +37,10 @@ pub(crate) enum Sender {
 }
 
 impl Sender {
-    fn is_exempt_from(self, refusal: &RequestError) -> bool {
+    fn is_exempt_from(self, error: &RequestError) -> bool {
         match self {
             Sender::Client(connection) | Sender::Patient(connection) => connection == BROKER,
-            Sender::Retry(_) => refusal.is(Code::TooLarge),
+            Sender::Retry(_) => error.is(Code::TooLarge),
         }
     }
 }
@@ -80,14 +80,14 @@ impl LogHandle {
             return Admission::Known(first);
         }
         let size = frame_bytes(publish);
-        if let Some(refusal) = log.refuse(publish, size).filter(|refusal| !sender.is_exempt_from(refusal)) {
-            return Admission::Refused(refusal);
+        if let Some(error) = log.refuse(publish, size).filter(|error| !sender.is_exempt_from(error)) {
+            return Admission::Refused(error);
         }
         let admission = match sender {
             Sender::Client(_) | Sender::Retry(_) => log.queue_is_full(connection, publish.count(), size),
             Sender::Patient(_) => log.wait_for_queue(connection),
         };
-        if let Some(admission) = admission.or_else(|| log.keep_capacity(size)).or_else(|| log.make_room(size)) {
+        if let Some(admission) = admission.or_else(|| log.keep_capacity(size)).or_else(|| log.find_space(size)) {
             return admission;
         }
         let offset = log.put_publish(connection, publish, size);
@@ -99,29 +99,29 @@ impl LogHandle {
 
     /// Finds room behind a barrier for the frames of a transaction, which take `count` offsets and `size` bytes. The
     /// capacity of all topics together is left to the caller. `None`: there is room.
-    pub(crate) fn make_room_for_parts(&self, connection: ConnectionId, count: u32, size: u64) -> Option<Admission> {
+    pub(crate) fn find_space_for_parts(&self, connection: ConnectionId, count: u32, size: u64) -> Option<Admission> {
         let log = &mut *self.borrow_mut();
         let padded = size + log.padding_bytes_max();
         if !log.has_publishers() {
-            return log.make_room_for_operation(padded);
+            return log.find_space_for_operation(padded);
         }
         let admission = log.queue_is_full(connection, count, size).or_else(|| log.keep_own_capacity(size));
-        admission.or_else(|| log.make_room(padded))
+        admission.or_else(|| log.find_space(padded))
     }
 
     /// The same for one frame of a schedule's run. It passes the limits of the queue, which clients could keep full for
     /// ever. Those of the commit log bound it.
-    pub(crate) fn make_room_for_run(&self, size: u64) -> Option<Admission> {
+    pub(crate) fn find_space_for_run(&self, size: u64) -> Option<Admission> {
         let log = &mut *self.borrow_mut();
         let padded = size + log.padding_bytes_max();
         log.emit_before(1);
-        log.keep_own_capacity(size).or_else(|| log.make_room(padded))
+        log.keep_own_capacity(size).or_else(|| log.find_space(padded))
     }
 
     /// Appends an operation to a journal.
     pub(crate) fn append(&self, operation: &[u8]) -> JournalAppend {
         let log = &mut *self.borrow_mut();
-        match log.make_room_for_operation((frame::OVERHEAD_BYTES + operation.len()) as u64) {
+        match log.find_space_for_operation((frame::OVERHEAD_BYTES + operation.len()) as u64) {
             None => JournalAppend::At(Offset(log.put_value(Kind::QueueOperation, operation))),
             Some(Admission::Refused(_)) => JournalAppend::Full,
             Some(_) => JournalAppend::Later,
@@ -157,7 +157,7 @@ impl LogHandle {
         self.borrow().refuse(publish, frame_bytes(publish)).map_or(Ok(()), Err)
     }
 
-    /// Stores a publish for which [`LogHandle::make_room_for_parts`] has found room. Returns its first offset.
+    /// Stores a publish for which [`LogHandle::find_space_for_parts`] has found room. Returns its first offset.
     pub(crate) fn put_publish(&self, connection: ConnectionId, publish: &Publish) -> u64 {
         self.borrow_mut().put_publish(connection, publish, frame_bytes(publish))
     }
@@ -181,11 +181,11 @@ impl Log {
             return Some(too_large(&self.identity.name, publish.content.largest(), max));
         }
         if !self.rules.takes_empty_values && publish.content.has_empty_value() {
-            let sentence = "a message has at least one byte, because of --empty-values off; nothing was stored";
-            return Some(RequestError::new(Code::Empty, sentence));
+            let message = "a message has at least one byte, because of --empty-values off; nothing was stored";
+            return Some(RequestError::new(Code::Empty, message));
         }
-        if let Some(refusal) = self.rules.retain_ms.and_then(|retain_ms| self.outlives(publish, retain_ms)) {
-            return Some(refusal);
+        if let Some(error) = self.rules.retain_ms.and_then(|retain_ms| self.outlives(publish, retain_ms)) {
+            return Some(error);
         }
         let id = publish.id?;
         if self.memory.budget.is_full(MemoryCategory::State) && self.dedup.grows(id, self.rules.dedup) {
@@ -202,11 +202,11 @@ impl Log {
         let now_ms = self.io.now().wall_ms;
         let wait_ms = publish.content.due().time_ms(now_ms)?.abs_diff(now_ms);
         (wait_ms >= retain_ms).then(|| {
-            let sentence = format!(
+            let message = format!(
                 "the message is due in {wait_ms} ms, but topic {} removes it after {retain_ms} ms; nothing was stored; raise its retain-ms",
                 self.identity.name
             );
-            RequestError::new(Code::BadRequest, sentence)
+            RequestError::new(Code::BadRequest, message)
         })
     }
 
@@ -235,17 +235,21 @@ impl Log {
         });
         if let Some(id) = publish.id {
             let fingerprint = publish.content.fingerprint();
-            self.dedup.note(id, StoredPublish { offset, count, time_ms: now.wall_ms, fingerprint }, self.rules.dedup);
+            self.dedup.remember_publish(
+                id,
+                StoredPublish { offset, count, time_ms: now.wall_ms, fingerprint },
+                self.rules.dedup,
+            );
         }
         if publish.content.due().needs_look_ahead() {
-            self.hints.note_scheduled(self.next());
+            self.hints.remember_scheduled(self.next());
         }
         self.commit.share_queue(connection);
         offset
     }
 
     /// Finds room for a frame in a journal or in the commit log. `None`: there is room.
-    fn make_room_for_operation(&mut self, size: u64) -> Option<Admission> {
+    fn find_space_for_operation(&mut self, size: u64) -> Option<Admission> {
         self.emit_before(1);
         // If the disk is slow, operations must not fill the memory (P13).
         let (queued, bytes) = self.backlog();
@@ -256,7 +260,7 @@ impl Log {
                 Admission::Wait
             });
         }
-        self.make_room(size)
+        self.find_space(size)
     }
 
     /// Stores a frame with nothing but this value. There must be room for it.
@@ -294,11 +298,11 @@ impl Log {
         let batch = self.commit.batch_for(&self.config, position, offset, count, size);
         encode(&mut batch.bytes, segment.salt, offset);
         batch.end = end;
-        segment.index.note(offset, position, now.wall_ms);
+        segment.index.add_position(offset, position, now.wall_ms);
         segment.end += size;
         self.marks.accept(count);
         self.resize(size, 0);
-        self.activity.note_change(now.monotonic_ns);
+        self.activity.record_change(now.monotonic_ns);
         self.retention.active_since_ns.get_or_insert(now.monotonic_ns);
         // A log that is being deleted does not wait for its flush policy.
         self.commit.flush_now = self.activity.is_deleted();
@@ -330,7 +334,7 @@ impl Log {
             return Some(Admission::Wait);
         }
         if !has_memory {
-            return Some(Admission::Refused(self.memory.budget.refusal(MemoryCategory::Messages)));
+            return Some(Admission::Refused(self.memory.budget.full_error(MemoryCategory::Messages)));
         }
         Some(Admission::Refused(RequestError::new(
             Code::QueueFull,
@@ -388,7 +392,7 @@ impl Log {
 
     /// Finds room for the next `size` bytes. `None`: there is room.
     #[inline(always)]
-    fn make_room(&mut self, size: u64) -> Option<Admission> {
+    fn find_space(&mut self, size: u64) -> Option<Admission> {
         if self.roll != Roll::No {
             return Some(self.wait_or_refuse());
         }
@@ -396,7 +400,7 @@ impl Log {
             return Some(self.no_space());
         }
         // A force may need padding after this message.
-        let padded = size + self.padding_bytes_max() + self.abort_room.bytes;
+        let padded = size + self.padding_bytes_max() + self.abort_space.bytes;
         let segment = self.active();
         // An empty segment is never rolled: the next one would have the same name.
         let has_frames = self.next() - segment.base >= self.rules.segment_frames_min;
@@ -404,7 +408,7 @@ impl Log {
             && segment.end + padded > self.rules.segment_bytes
             && segment.end + padded > self.active_bytes_max()
         {
-            self.roll = Roll::Wanted;
+            self.roll = Roll::Requested;
             return Some(self.wait_or_refuse());
         }
         let needed = segment.end + padded;
@@ -471,26 +475,26 @@ pub(crate) fn frame_bytes(publish: &Publish) -> u64 {
 
 #[cold]
 fn too_large(topic: &str, bytes: usize, max: u64) -> RequestError {
-    let sentence = format!(
+    let message = format!(
         "key, headers and value have {bytes} bytes, over the limit of {max} for topic {topic}; nothing was stored; send less, or \
          raise its max-message-bytes"
     );
-    RequestError::new(Code::TooLarge, sentence)
+    RequestError::new(Code::TooLarge, message)
 }
 
 #[cold]
 fn full_of_jobs(topic: &str, capacity: u64) -> RequestError {
-    let sentence = format!(
+    let message = format!(
         "topic {topic} has reached its capacity-bytes of {capacity}, and the broker's on-full spares its unfinished \
          jobs; nothing of the message was stored; let workers finish them, or raise it"
     );
-    RequestError::new(Code::OverCapacity, sentence)
+    RequestError::new(Code::OverCapacity, message)
 }
 
 pub(crate) fn only_for_commits() -> RequestError {
-    let sentence =
+    let message =
         format!("only the broker changes topic {}, which has the offsets of Kafka's groups", layout::KAFKA_COMMITS);
-    RequestError::new(Code::Denied, sentence)
+    RequestError::new(Code::Denied, message)
 }
 
 /// The reply while the disk is full (P11).

@@ -107,7 +107,7 @@ pub(crate) async fn make_reserve(io: &Io, bytes: u64) -> Result<(), StorageError
 }
 
 /// Takes so much room, forces it, and gives it back. If this is interrupted, the next probe removes the file.
-pub(crate) async fn probe_room(io: &Io, bytes: u64) -> IoResult<()> {
+pub(crate) async fn probe_free_space(io: &Io, bytes: u64) -> IoResult<()> {
     io.remove(layout::ROOM_PROBE).await?;
     let taken = async {
         let opened = OpenFile::create(io, layout::ROOM_PROBE.into()).await?;

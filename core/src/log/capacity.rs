@@ -104,7 +104,7 @@ impl OverTotal {
     }
 
     /// The reply if they can't be removed.
-    pub(crate) fn refusal(&self) -> RequestError {
+    pub(crate) fn error(&self) -> RequestError {
         RequestError::new(
             Code::OverCapacity,
             format!(
@@ -127,16 +127,16 @@ impl LogHandle {
     /// How much is certain to be removed, in bytes of the disk and in segments.
     pub(crate) fn going(&self) -> (u64, usize) {
         let log = self.borrow();
-        let wanted = log.retention.wanted().max(log.start());
+        let requested = log.retention.requested().max(log.start());
         if log.activity.is_deleted() {
             return (log.size.disk.bytes(), log.segments.len());
         }
-        if wanted >= log.next() {
+        if requested >= log.next() {
             // Space that is reserved in an empty segment stays.
             let active = if log.size.counted > 0 { log.active_on_disk() } else { 0 };
             return (log.size.closed - log.metadata_files() + active, log.segments.len());
         }
-        let segments = log.segments.partition_point(|segment| segment.base <= wanted).saturating_sub(1);
+        let segments = log.segments.partition_point(|segment| segment.base <= requested).saturating_sub(1);
         (log.segments.iter().take(segments).map(|segment| log.closed_on_disk(segment.end)).sum(), segments)
     }
 

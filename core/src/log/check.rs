@@ -35,7 +35,7 @@ pub(crate) enum CheckProgress {
     /// The piece is valid, and there is more to read.
     More,
     /// The whole segment is valid. This is its index.
-    Whole(Rc<IndexEntries>),
+    Intact(Rc<IndexEntries>),
     /// There is damage.
     Damaged(SegmentDamage),
     /// The segment was packed or removed in the meantime.
@@ -122,12 +122,12 @@ impl SegmentCheck {
             if !self.is_there(log) {
                 return CheckProgress::Gone;
             }
-            let asked = self.length.min(self.end - self.position) as u32;
-            let read = io.read(self.file, self.position, asked).await;
+            let requested_bytes = self.length.min(self.end - self.position) as u32;
+            let read = io.read(self.file, self.position, requested_bytes).await;
             if !self.is_there(log) {
                 return CheckProgress::Gone;
             }
-            let walked = read.map(|bytes| (bytes.len() < asked as usize, self.walk(io, &bytes)));
+            let walked = read.map(|bytes| (bytes.len() < requested_bytes as usize, self.walk(io, &bytes)));
             let has_all = self.expected == self.next_base;
             let (position, reason) = match walked {
                 Err(error) => (self.position, error.detail),
@@ -166,7 +166,7 @@ impl SegmentCheck {
                 return false;
             }
             *removed += frame.removed_offsets();
-            index.note_frame(position, &frame);
+            index.add_frame(position, &frame);
             *expected += frame.count;
             true
         })
@@ -194,8 +194,8 @@ impl SegmentCheck {
         let Some(segment) = log.segments.find_mut(|segment| segment.file == self.file) else {
             return CheckProgress::Gone;
         };
-        (segment.index, segment.removed, segment.checked) = (self.index.clone(), self.removed, SegmentHealth::Whole);
-        CheckProgress::Whole(places)
+        (segment.index, segment.removed, segment.checked) = (self.index.clone(), self.removed, SegmentHealth::Intact);
+        CheckProgress::Intact(places)
     }
 
     fn damaged(&self, log: &LogHandle, position: u64, reason: String) -> CheckProgress {

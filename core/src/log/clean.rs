@@ -34,7 +34,7 @@ pub(crate) async fn mark(io: &Io, log: &LogHandle) -> Result<(), StorageError> {
 /// The slot without the mark is forced. Crash story: if it were not, a failed write-back could bring the slot with the
 /// mark back into the page cache, while the change after it is only there.
 pub(crate) async fn clear(io: &Io, log: &LogHandle) -> Result<(), StorageError> {
-    log.borrow_mut().activity.note_change(io.now().monotonic_ns);
+    log.borrow_mut().activity.record_change(io.now().monotonic_ns);
     // Healing can replace the file at any time.
     let file = || log.borrow().watermark.file();
     loop {

@@ -122,7 +122,7 @@ pub(crate) enum PendingReply {
         /// When the request came.
         since: Instant,
         /// The reply names no higher level. In a pair it can wait for a higher one.
-        asked: Level,
+        requested: Level,
     },
     /// So many messages of a work queue are confirmed. The reply waits for the copies too.
     Confirmed {
@@ -167,14 +167,14 @@ pub(super) struct GroupCommitState {
     pub(super) own_durable: u64,
     pub(super) coverage: CommitLogCoverage,
     slot: Option<u64>,
-    slot_wanted: Option<u64>,
+    requested_slot: Option<u64>,
     pub(super) slot_failed: bool,
     /// The requests that wait for the mark of a level.
     pub(super) waiting: ByLevel<VecDeque<MarkWaiter>>,
     /// Until when some of those for `REPLICATED` wait, by their offsets (`patience.rs`).
     pub(super) patience: OrderedMap<u64, Instant>,
     /// The broker itself needs everything up to and including this offset to be forced.
-    wanted_durable: Option<u64>,
+    requested_durable: Option<u64>,
     pub(super) gather: Gather,
     /// The connection that has put the first message into the queue. `queue_shared`: other connections have put
     /// messages into it too.
@@ -295,7 +295,7 @@ impl GroupCommitState {
     }
 
     /// A record of the commit log takes this many messages.
-    pub(super) fn note_covered(&mut self, now_ns: u64, messages: u64) {
+    pub(super) fn count_covered(&mut self, now_ns: u64, messages: u64) {
         let since_ns = self.unforced_since_ns.take().unwrap_or(now_ns);
         self.unforced_max = self.unforced_max.max(messages);
         self.unforced_ns_max = self.unforced_ns_max.max(now_ns.saturating_sub(since_ns));
@@ -324,7 +324,7 @@ impl GroupCommitState {
 
     /// Asks for a force of everything up to and including this offset, whatever the flush policy.
     pub(crate) fn want_durable(&mut self, offset: u64) {
-        self.wanted_durable = Some(self.wanted_durable.map_or(offset, |before| before.max(offset)));
+        self.requested_durable = Some(self.requested_durable.map_or(offset, |before| before.max(offset)));
     }
 
     /// Whether a request waits for a force of messages below `end` that nothing covers.
@@ -385,7 +385,7 @@ impl GroupCommitState {
             && self.writes.is_empty()
             && self.force.is_none()
             && self.slot.is_none()
-            && self.slot_wanted.is_none()
+            && self.requested_slot.is_none()
     }
 }
 
@@ -408,7 +408,7 @@ impl Log {
         };
         let repair = self.begin_repair();
         self.emit_slot();
-        let roll = self.roll == Roll::Wanted
+        let roll = self.roll == Roll::Requested
             && self.own_durable() == self.next()
             && self.commit.is_idle()
             && self.space.coming.is_none()
@@ -563,7 +563,7 @@ impl Log {
         let Some(Flush { interval_ns, messages }) = self.rules.flush_later.filter(|_| self.config.group_commit) else {
             return FlushDue::Now;
         };
-        let at_once = commit.wanted_durable.is_some_and(|wanted| wanted >= covered)
+        let at_once = commit.requested_durable.is_some_and(|requested| requested >= covered)
             || commit.is_force_waited_for(end)
             || messages.is_some_and(|messages| end - covered >= messages);
         if at_once {
@@ -633,10 +633,10 @@ impl Log {
         // The anchored slot may be half written, so a power loss during this write could leave no complete slot (crash
         // story: both slots torn). This slot has to wait for disk space too.
         if self.watermark.torn() == Some(SlotRole::Anchored) {
-            self.commit.slot_failed = self.commit.slot_wanted.is_some();
+            self.commit.slot_failed = self.commit.requested_slot.is_some();
             return;
         }
-        let Some(durable) = self.commit.slot_wanted.take() else { return };
+        let Some(durable) = self.commit.requested_slot.take() else { return };
         self.commit.slot = Some(durable);
         self.watermark.begin_running_slot();
         let slot = self.next_slot(false);
@@ -732,7 +732,7 @@ impl Log {
                 commit.coverage.cover(force.end);
                 // If the force covered only padding, the watermark does not move.
                 if end > durable {
-                    commit.slot_wanted = Some(end);
+                    commit.requested_slot = Some(end);
                 }
                 // All writes that the force covers are done, even if their own completions arrive later.
                 for write in &mut commit.writes {
@@ -765,7 +765,7 @@ impl Log {
                 Ok(())
             }
             Err(error) => {
-                self.commit.slot_wanted = Some(self.commit.slot_wanted.unwrap_or(durable).max(durable));
+                self.commit.requested_slot = Some(self.commit.requested_slot.unwrap_or(durable).max(durable));
                 let error = StorageError::full_or_halt(error);
                 self.commit.slot_failed = true;
                 Err(error)

@@ -177,7 +177,7 @@ impl CompactionKeys {
                 CompactionAction::Expired
             }
             Some(stamp) => {
-                self.note(stamp);
+                self.keep_tombstone(stamp);
                 CompactionAction::Stays
             }
         }
@@ -195,7 +195,7 @@ impl CompactionKeys {
     }
 
     /// A tombstone with this stamp stays.
-    pub(super) fn note(&self, TombstoneStamp { since_ms, .. }: TombstoneStamp) {
+    pub(super) fn keep_tombstone(&self, TombstoneStamp { since_ms, .. }: TombstoneStamp) {
         self.oldest_stamp_ms.update(|oldest| Some(oldest.map_or(since_ms, |oldest| oldest.min(since_ms))));
         self.newest_stamp_ms.update(|newest| newest.max(Some(since_ms)));
     }
@@ -228,8 +228,8 @@ impl CompactionReader {
                 return Ok(Some(next));
             }
             let bytes_max = self.io.scaled(READ_BYTES);
-            let wanted = ReadRequest { next, limit: offsets.end, messages_max: u64::MAX, bytes_max, hint };
-            let delivered = read::deliver(self.io.clone(), self.log.clone(), wanted).await;
+            let request = ReadRequest { next, limit: offsets.end, messages_max: u64::MAX, bytes_max, hint };
+            let delivered = read::deliver(self.io.clone(), self.log.clone(), request).await;
             delivered.damage.map_or(Ok(()), Err)?;
             self.io.spend(MESSAGE_WORK * delivered.count);
             delivered.messages.for_each(|item| match item {

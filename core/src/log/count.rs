@@ -91,7 +91,7 @@ pub(crate) struct LastGap {
 }
 
 impl LastGap {
-    pub(crate) fn note(&mut self, gap: &Range<u64>) {
+    pub(crate) fn add_gap(&mut self, gap: &Range<u64>) {
         if gap.end > self.end {
             let start = if gap.start <= self.end { self.start.min(gap.start) } else { gap.start };
             *self = LastGap { start, end: gap.end };

@@ -27,9 +27,9 @@ pub(super) struct CommitLogCoverage {
     /// Nothing behind the first one is written.
     pub(super) barriers: VecDeque<Boundary>,
     /// The log's own file has to be forced up to here, though the commit log may have it.
-    pub(super) own_wanted: u64,
+    pub(super) requested_own: u64,
     /// And then its watermark file has to be forced with a line that is at least here.
-    pub(super) anchor_wanted: u64,
+    pub(super) requested_anchor: u64,
 }
 
 impl CommitLogCoverage {

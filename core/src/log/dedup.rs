@@ -163,7 +163,7 @@ impl LogHandle {
         let log = &mut *self.borrow_mut();
         if log.dedup.texts.within(offset..offset + 1).any(|(other, _)| other == id) {
             log.dedup.texts.free(id);
-            log.retention.note_freed_id(offset);
+            log.retention.remember_freed_id(offset);
         }
     }
 
@@ -184,8 +184,8 @@ impl LogHandle {
     }
 
     /// This producer has sent a batch in Kafka's protocol.
-    pub(crate) fn note_kafka_producer(&self, producer: u64) {
-        self.borrow_mut().dedup.note_kafka_producer(producer);
+    pub(crate) fn remember_kafka_producer(&self, producer: u64) {
+        self.borrow_mut().dedup.remember_kafka_producer(producer);
     }
 }
 
@@ -222,7 +222,7 @@ pub(crate) struct Dedup {
     /// The part of it that is for transactions.
     transaction_bytes: u64,
     /// Its 1 in the number of topics that need such room.
-    pub(crate) needs_room: Reservation,
+    pub(crate) needs_space: Reservation,
     /// The producers, by the offset of their last publish.
     by_last: BTreeMap<u64, u64>,
     /// Whether the topic has a `producers` file.
@@ -297,7 +297,7 @@ impl Dedup {
     pub(crate) fn free_finished(&mut self, count: usize, is_unfinished: impl Fn(Range<u64>) -> bool) {
         if self.texts.len() > 0 {
             self.texts.free_finished(count, is_unfinished);
-            self.update_room();
+            self.update_reserved_space();
         }
     }
 
@@ -318,13 +318,13 @@ impl Dedup {
     }
 
     /// Remembers a publish that was stored. Publishes must be added in the order of their offsets.
-    pub(crate) fn note(&mut self, (producer, sequence): Id, first: StoredPublish, window: Window) {
+    pub(crate) fn remember_publish(&mut self, (producer, sequence): Id, first: StoredPublish, window: Window) {
         if window.sequences == 0 {
             return;
         }
         if producers::is_of_text((producer, sequence)) {
             self.texts.add((producer, sequence), first, window.texts);
-            return self.update_room();
+            return self.update_reserved_space();
         }
         self.entries += 1;
         let entry = self.producers.entry(producer).or_default();
@@ -336,16 +336,16 @@ impl Dedup {
         entry.is_kafka = false;
         entry.keep(window.sequences, None, (&mut self.entries, &mut self.count));
         self.keep_producers(window.producers);
-        self.update_room();
+        self.update_reserved_space();
     }
 
-    /// Call this after [`Dedup::note`]: forgets all batches but those that this producer can have in flight.
-    fn note_kafka_producer(&mut self, producer: u64) {
+    /// Call this after [`Dedup::remember_publish`]: forgets all batches but those that this producer can have in flight.
+    fn remember_kafka_producer(&mut self, producer: u64) {
         let Some(entry) = self.producers.get_mut(&producer) else { return };
         entry.is_kafka = true;
         entry.keep(KAFKA_IN_FLIGHT, None, (&mut self.entries, &mut self.count));
         entry.order.shrink_to(2 * KAFKA_IN_FLIGHT as usize);
-        self.update_room();
+        self.update_reserved_space();
     }
 
     /// When the producer that was silent longest has published last, or the oldest publish with a text id was accepted,
@@ -367,7 +367,7 @@ impl Dedup {
         } else {
             self.keep_producers(self.producers.len() as u64 - 1);
         }
-        self.update_room();
+        self.update_reserved_space();
     }
 
     /// Whether all that is remembered is of a single producer.
@@ -388,16 +388,16 @@ impl Dedup {
     /// Sets what the log's transactions can need of the ballast: their part of the file, and their markers.
     pub(super) fn set_transaction_bytes(&mut self, bytes: u64) {
         self.transaction_bytes = bytes;
-        self.update_room();
+        self.update_reserved_space();
     }
 
-    fn update_room(&mut self) {
+    fn update_reserved_space(&mut self) {
         let fingerprints = self.texts.len() * producers::FINGERPRINT_BYTES;
         let room = (producers::file_bytes(self.len(), 0) + fingerprints + self.transaction_bytes)
             .next_multiple_of(BLOCK_BYTES);
         if room != self.room.bytes() {
             self.room.set(room);
-            self.needs_room.set(1);
+            self.needs_space.set(1);
         }
     }
 
@@ -434,23 +434,23 @@ impl Dedup {
         by_last.retain(|_, producer| !self.producers[producer].order.is_empty());
         self.producers.retain(|_, entry| !entry.order.is_empty());
         self.keep_producers(window.producers);
-        self.update_room();
+        self.update_reserved_space();
     }
 
     /// Does the same for a frame that recovery reads.
-    pub(crate) fn note_frame(&mut self, frame: &Frame<'_>, window: Window) {
+    pub(crate) fn add_frame(&mut self, frame: &Frame<'_>, window: Window) {
         if let Some(id) = frame.producer()
             && let Some(time_ms) = frame.time_ms()
         {
             let is_from_kafka = self.is_from_kafka(frame, id);
             let fingerprint = if producers::is_of_text(id) { frame.fingerprint() } else { None };
-            self.note(
+            self.remember_publish(
                 id,
                 StoredPublish { offset: frame.offset, count: frame.count as u32, time_ms, fingerprint },
                 window,
             );
             if is_from_kafka {
-                self.note_kafka_producer(id.0);
+                self.remember_kafka_producer(id.0);
             }
         }
     }
@@ -534,38 +534,38 @@ mod tests {
         StoredPublish { offset, count: 1, time_ms: 1000 + offset as i64, fingerprint: None }
     }
 
-    fn noted(ids: &[Id], window: Window) -> Dedup {
+    fn remembering(ids: &[Id], window: Window) -> Dedup {
         let mut dedup = Dedup::default();
-        ids.iter().zip(0..).for_each(|(id, offset)| dedup.note(*id, first(offset), window));
+        ids.iter().zip(0..).for_each(|(id, offset)| dedup.remember_publish(*id, first(offset), window));
         dedup
     }
 
     #[test]
     fn p16_the_last_publishes_of_the_last_producers_are_known() {
         let window = Window { sequences: 2, producers: 2, texts: 3, age_ms_max: None };
-        let dedup = noted(&[(1, 5), (1, 3), (2, 5), (1, 9)], window);
+        let dedup = remembering(&[(1, 5), (1, 3), (2, 5), (1, 9)], window);
         let known = |dedup: &Dedup, id| dedup.find(id, 1000, None).map(|first| first.offset);
         // In the order in which they came, not in the order of their sequences.
         assert_eq!([(1, 5), (1, 3), (1, 9), (2, 5)].map(|id| known(&dedup, id)), [None, Some(1), Some(3), Some(2)]);
         // The third producer replaces the one whose last publish is the oldest.
-        let dedup = noted(&[(1, 5), (1, 3), (2, 5), (1, 9), (3, 0)], window);
+        let dedup = remembering(&[(1, 5), (1, 3), (2, 5), (1, 9), (3, 0)], window);
         assert_eq!([(1, 9), (2, 5), (3, 0)].map(|id| known(&dedup, id)), [Some(3), None, Some(4)]);
-        assert!(known(&noted(&[(1, 1)], Window { sequences: 0, ..WIDE }), (1, 1)).is_none());
+        assert!(known(&remembering(&[(1, 1)], Window { sequences: 0, ..WIDE }), (1, 1)).is_none());
     }
 
     #[test]
     fn a_publish_is_known_until_it_is_too_old_and_may_be_stored_again() {
-        let mut dedup = noted(&[(1, 1)], WIDE);
+        let mut dedup = remembering(&[(1, 1)], WIDE);
         assert!(dedup.find((1, 1), 1500, Some(500)).is_some());
         assert!(dedup.find((1, 1), 1501, Some(500)).is_none());
         assert!(dedup.find((1, 1), i64::MAX, None).is_some());
         assert!(dedup.find((1, 1), i64::MIN, Some(0)).is_some(), "the clock was set back");
-        dedup.note(
+        dedup.remember_publish(
             (1, 1),
             StoredPublish { offset: 9, count: 3, time_ms: 2000, fingerprint: None },
             Window { sequences: 2, ..WIDE },
         );
-        dedup.note((1, 2), first(12), Window { sequences: 2, ..WIDE });
+        dedup.remember_publish((1, 2), first(12), Window { sequences: 2, ..WIDE });
         // The first entry of the sequence is dropped, but the publish of the second entry stays.
         assert_eq!(
             dedup.find((1, 1), 2000, Some(5)),
@@ -576,7 +576,7 @@ mod tests {
     #[test]
     fn p13_memory_that_is_not_needed_goes_back() {
         let ids: Vec<Id> = (0..1000).map(|n| (u64::from(n) % 10, n)).collect();
-        let mut dedup = noted(&ids, WIDE);
+        let mut dedup = remembering(&ids, WIDE);
         let full = dedup.memory();
         assert!(dedup.grows((10, 0), WIDE) && !dedup.grows((1, 5), WIDE));
         assert!(!dedup.grows((10, 0), Window { producers: 10, ..WIDE }));
@@ -597,13 +597,13 @@ mod tests {
     #[test]
     fn the_file_holds_what_goes() {
         let none = TransactionIndex::default();
-        let dedup = noted(&[(1, 1), (2, 1), (1, 2), (2, 2)], WIDE);
+        let dedup = remembering(&[(1, 1), (2, 1), (1, 2), (2, 2)], WIDE);
         let file = dedup.encode_below(3, vec![], &none, &LOG_ID, 1000, None).expect("a file");
         let publishes = vec![((1, 1), first(0)), ((2, 1), first(1)), ((1, 2), first(2))];
         assert_eq!(parse(&file, &LOG_ID), Some(Producers { publishes, below: 3, closed: vec![] }));
         // All are too old by now. A file is written only if there is an old one to replace.
         assert_eq!(dedup.encode_below(3, vec![], &none, &LOG_ID, 5000, Some(10)), None);
-        let stored = Dedup { is_stored: true, ..noted(&[(1, 1)], WIDE) };
+        let stored = Dedup { is_stored: true, ..remembering(&[(1, 1)], WIDE) };
         let empty = stored.encode_below(3, vec![], &none, &LOG_ID, 5000, Some(10)).expect("an empty file");
         assert_eq!(parse(&empty, &LOG_ID), Some(Producers { below: 3, ..Producers::default() }));
         assert_eq!(Dedup::default().encode_below(u64::MAX, vec![], &none, &LOG_ID, 0, None), None);
@@ -619,14 +619,14 @@ mod tests {
             sequences in 0u64..6, producers in 1u64..5,
         ) {
             let window = Window { sequences, producers, texts: 3, age_ms_max: None };
-            let before = noted(&ids, window);
+            let before = remembering(&ids, window);
             let removed = removed.min(ids.len());
             let (mut after, none) = (Dedup::default(), TransactionIndex::default());
             let file = before.encode_below(removed as u64, vec![], &none, &LOG_ID, 0, None);
             for (id, first) in file.map(|file| parse(&file, &LOG_ID).expect("a file").publishes).into_iter().flatten() {
-                after.note(id, first, window);
+                after.remember_publish(id, first, window);
             }
-            ids.iter().zip(0..).skip(removed).for_each(|(id, offset)| after.note(*id, first(offset), window));
+            ids.iter().zip(0..).skip(removed).for_each(|(id, offset)| after.remember_publish(*id, first(offset), window));
             for id in &ids {
                 prop_assert_eq!(after.find(*id, 0, None), before.find(*id, 0, None), "{:?}", id);
             }

@@ -46,7 +46,7 @@ pub(crate) struct LogProgress {
     /// There is a new active segment.
     pub(crate) has_rolled: bool,
     /// The log may take more.
-    pub(crate) has_room: bool,
+    pub(crate) has_free_space: bool,
     /// The start of the log may have moved.
     pub(crate) has_anchored: bool,
     /// The mark of this level may have moved.
@@ -55,17 +55,17 @@ pub(crate) struct LogProgress {
 
 impl LogProgress {
     /// For trying again what waits for room.
-    pub(crate) const ROOM: LogProgress =
-        LogProgress { has_rolled: false, has_room: true, has_anchored: false, moved: None };
+    pub(crate) const FREE_SPACE: LogProgress =
+        LogProgress { has_rolled: false, has_free_space: true, has_anchored: false, moved: None };
 }
 
 impl LogHandle {
     /// If a write has found the disk full and the broker has no more space to give back, removes and returns the
     /// operations that wait for a force. Their messages stay queued (P11).
-    pub(crate) fn take_waiters_without_room(&self) -> Option<Vec<OperationId>> {
-        let has_no_room = self.borrow().commit.write_blocked() && !self.borrow().expects_space();
+    pub(crate) fn take_waiters_without_space(&self) -> Option<Vec<OperationId>> {
+        let has_no_space = self.borrow().commit.write_blocked() && !self.borrow().expects_space();
         let waiters = core::iter::from_fn(|| self.pop_waiter(Level::Durable, Offset(u64::MAX)));
-        has_no_room.then(|| waiters.map(|waiter| waiter.ticket).collect())
+        has_no_space.then(|| waiters.map(|waiter| waiter.ticket).collect())
     }
 
     /// Keeps the messages that the transaction at this offset has held back, for a short time (`retention.rs`).
@@ -108,10 +108,10 @@ impl Driver {
             self.tasks.spawn(cx, self.log.in_use(), |io| async move { UpkeepResult::Roll(roll::roll(io, log).await) });
         }
         self.retain(cx);
-        if self.log.borrow_mut().begin_wanted_anchor() {
+        if self.log.borrow_mut().begin_requested_anchor() {
             self.anchor(cx, SlotRole::Running);
         }
-        self.arm_idle(cx);
+        self.set_idle_timer(cx);
     }
 
     /// An effect that the log has started without a task has ended.
@@ -164,7 +164,7 @@ impl Driver {
                 self.log.borrow_mut().retention.remove_ended();
                 let first_base = self.log.borrow().segments[0].base;
                 self.log.borrow_mut().forget_transactions_below(first_base);
-                self.log.borrow_mut().regain_abort_room();
+                self.log.borrow_mut().regain_abort_space();
                 let progress = self.step_ended(cx, "removing segments of", result);
                 cx.notify(Notice::SpaceFreed);
                 progress
@@ -181,7 +181,7 @@ impl Driver {
     }
 
     fn step_ended(&self, cx: &mut Context, doing: &str, result: Result<(), StorageError>) -> LogProgress {
-        let has_room = result.is_ok();
+        let has_free_space = result.is_ok();
         match result {
             Ok(()) => {}
             Err(StorageError::Full(error)) => {
@@ -198,7 +198,7 @@ impl Driver {
             Err(StorageError::Halt(error)) => cx.halt(&format!("{doing} topic {}", self.log.name()), &error),
         }
         cx.pump_soon(self.log.key());
-        LogProgress { has_room, ..LogProgress::default() }
+        LogProgress { has_free_space, ..LogProgress::default() }
     }
 
     /// Answers the operations that wait for this level, as far as their messages are below `mark` (P3).
@@ -254,10 +254,10 @@ impl Driver {
         log.retention.rolls = false;
         if matches!(result, Err(StorageError::Full(_))) {
             // A broker that stops needs no new segment.
-            log.roll = if cx.is_serving() { Roll::Wanted } else { Roll::No };
+            log.roll = if cx.is_serving() { Roll::Requested } else { Roll::No };
             log.space.full = true;
         }
-        log.regain_abort_room();
+        log.regain_abort_space();
         // Journals have no index files, because nothing searches them.
         let closed = log.segments.iter().rev().nth(1).filter(|_| log.has_publishers()).map(|closed| closed.base);
         drop(log);
@@ -333,7 +333,7 @@ impl Driver {
         log.watermark.is_clean() && log.watermark.anchored() == log.next()
     }
 
-    fn arm_idle(&mut self, cx: &mut Context) {
+    fn set_idle_timer(&mut self, cx: &mut Context) {
         if !self.is_idle_timer_set && !self.log.borrow().activity.is_deleted() && !self.is_anchored_and_clean() {
             self.is_idle_timer_set = true;
             cx.timers.set(next_idle_check(cx, &self.log.storage().disk), Timer::Idle(self.log.key()));
@@ -370,7 +370,7 @@ impl Driver {
                 cx.pump_soon(self.log.key());
             }
             drop(log);
-            self.arm_idle(cx);
+            self.set_idle_timer(cx);
         }
     }
 
@@ -401,8 +401,8 @@ impl Driver {
 #[inline(always)]
 fn answer(cx: &mut Context, now: Instant, waiter: MarkWaiter, level: Level) {
     match waiter.answer {
-        PendingReply::Published { batch, since, asked } => {
-            let level = level.min(asked);
+        PendingReply::Published { batch, since, requested } => {
+            let level = level.min(requested);
             cx.statistics.acknowledged(level, now.ns_since(since));
             cx.outbox.push(waiter.ticket, Output::Published { offset: Offset(waiter.offset), level, batch });
         }

@@ -49,7 +49,7 @@ impl LogHandle {
         log.size.count_log(&disk.logs);
         if key.is_of_topic() {
             log.dedup.room.join(&disk.producers);
-            log.dedup.needs_room.join(&disk.producers_files);
+            log.dedup.needs_space.join(&disk.producers_files);
         }
     }
 
@@ -92,8 +92,8 @@ impl LogHandle {
     }
 
     /// The active segment may have got a compressed batch.
-    pub(crate) fn note_compressed(&self) {
-        self.borrow_mut().segments.active_mut().index.note_compressed();
+    pub(crate) fn mark_compressed(&self) {
+        self.borrow_mut().segments.active_mut().index.mark_compressed();
     }
 
     // ---- files ----
@@ -276,8 +276,8 @@ impl LogHandle {
     /// Asks for a force of its own file that covers everything below `end`, and for an anchoring after it.
     pub(crate) fn want_own_force(&self, cx: &mut Context, end: Offset) {
         let coverage = &mut self.borrow_mut().commit.coverage;
-        coverage.own_wanted = coverage.own_wanted.max(end.0);
-        coverage.anchor_wanted = coverage.anchor_wanted.max(end.0);
+        coverage.requested_own = coverage.requested_own.max(end.0);
+        coverage.requested_anchor = coverage.requested_anchor.max(end.0);
         cx.pump_soon(self.key());
     }
 
@@ -360,12 +360,12 @@ impl LogHandle {
     pub(crate) fn retry(&self, cx: &mut Context) {
         let mut log = self.borrow_mut();
         log.retention.blocked = false;
-        log.abort_room.has_asked = false;
-        log.regain_abort_room();
+        log.abort_space.was_requested = false;
+        log.regain_abort_space();
         // If everything was purged, the space of the active segment is freed by a roll. That may have failed too.
         if cx.is_serving() && !log.activity.is_deleted() {
-            let wanted = log.retention.wanted();
-            log.want_start(wanted);
+            let requested = log.retention.requested();
+            log.want_start(requested);
         }
         // The progress of consumers may use the space of the ballast.
         if log.stores_progress() {
@@ -385,7 +385,7 @@ impl LogHandle {
         let mut log = self.borrow_mut();
         (log.commit.flush_now, log.packing.cancelled) = (true, true);
         log.activity.wind_down();
-        if log.roll == Roll::Wanted {
+        if log.roll == Roll::Requested {
             log.roll = Roll::No;
         }
         cx.pump_soon(self.key());
@@ -413,7 +413,7 @@ impl LogHandle {
         let mut log = self.borrow_mut();
         log.size.leave();
         log.dedup.room.leave();
-        log.dedup.needs_room.leave();
+        log.dedup.needs_space.leave();
         let waiters = Level::ALL.map(|level| mem::take(&mut log.commit.waiting[level]));
         let mut orphans: Vec<OperationId> = waiters.into_iter().flatten().map(|waiter| waiter.ticket).collect();
         orphans.extend(mem::take(&mut log.retention.purges).into_iter().map(|(_, ticket)| ticket));

@@ -111,7 +111,7 @@ impl LogHandle {
         let (old, old_end) = (segment.file, segment.end);
         index.close();
         (segment.file, segment.end, segment.index, segment.removed) = (file, end, index, removed);
-        (segment.checked, segment.heals) = (SegmentHealth::Whole, segment.heals + 1);
+        (segment.checked, segment.heals) = (SegmentHealth::Intact, segment.heals + 1);
         log.storage.indexes.forget(old);
         log.resize(end, old_end);
         log.restart_compaction();

@@ -39,8 +39,8 @@ impl Log {
     }
 
     /// A reader has found only hidden offsets before its limit. Readers that wait there need not read them again.
-    pub(super) fn note_hidden_tail(&mut self, run: Range<u64>) {
-        self.hints.note_hidden_tail(run, self.stable());
+    pub(super) fn remember_hidden_tail(&mut self, run: Range<u64>) {
+        self.hints.remember_hidden_tail(run, self.stable());
     }
 }
 
@@ -74,7 +74,7 @@ impl LogHandle {
         }
         for (segment, next) in log.segments.closed() {
             let is_unknown =
-                segment.checked != SegmentHealth::Whole && segment.base < log.transactions().forgotten_below();
+                segment.checked != SegmentHealth::Intact && segment.base < log.transactions().forgotten_below();
             let count = if is_unknown { u64::MAX } else { segment.removed };
             if count > 0 {
                 tally.add_within(segment.base..next.base, count);

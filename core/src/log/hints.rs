@@ -29,7 +29,7 @@ impl ReadHints {
     }
 
     #[inline]
-    pub(super) fn note_scheduled(&mut self, end: u64) {
+    pub(super) fn remember_scheduled(&mut self, end: u64) {
         self.scheduled_end = end;
     }
 
@@ -40,7 +40,7 @@ impl ReadHints {
     }
 
     /// `stable`: the last stable offset of the log.
-    pub(super) fn note_hidden_tail(&mut self, run: Range<u64>, stable: u64) {
+    pub(super) fn remember_hidden_tail(&mut self, run: Range<u64>, stable: u64) {
         let Range { start, end } = self.hidden_tail;
         if run.start <= end && start <= run.end {
             self.hidden_tail = start.min(run.start)..end.max(run.end);
@@ -50,7 +50,7 @@ impl ReadHints {
     }
 
     /// A reader has found no valid frame from the position `begin` up to `next`.
-    pub(super) fn note_damage(&mut self, file: FileId, begin: u64, next: FramePosition) {
+    pub(super) fn remember_damage(&mut self, file: FileId, begin: u64, next: FramePosition) {
         self.last_damage = Some(KnownDamage { file, begin, next });
     }
 

@@ -66,8 +66,8 @@ pub(crate) async fn write(io: &Io, text: String) -> Result<(), StorageError> {
 
 /// For a start on a full disk: one of the two files gives its space to the new text. A whole one stays meanwhile.
 pub(crate) async fn write_without_spare(io: &Io, text: String) -> Result<(), StorageError> {
-    let is_whole = matches!(read_file(io, layout::HISTORY).await, Ok(Some(_)));
-    files::remove(io, layout::TOPICS, if is_whole { layout::HISTORY_SPARE } else { layout::HISTORY }).await?;
+    let is_intact = matches!(read_file(io, layout::HISTORY).await, Ok(Some(_)));
+    files::remove(io, layout::TOPICS, if is_intact { layout::HISTORY_SPARE } else { layout::HISTORY }).await?;
     files::replace(io, layout::TOPICS, layout::HISTORY, text.into()).await?;
     files::remove(io, layout::TOPICS, layout::HISTORY_SPARE).await
 }
@@ -109,8 +109,8 @@ impl HistoryRecorder {
     /// Returns when all changes so far are durable. A crash leaves the old file or the new one. The task must not be
     /// dropped meanwhile, because others may wait for it.
     pub(crate) async fn save(&self, io: &Io) -> Result<(), StorageError> {
-        let wanted = self.changes.get();
-        while self.saved.get() < wanted {
+        let requested = self.changes.get();
+        while self.saved.get() < requested {
             let parked = self.waiting.borrow_mut().as_mut().map(|waiting| {
                 waiting.push(io.park());
                 waiting[waiting.len() - 1]
@@ -131,7 +131,7 @@ impl HistoryRecorder {
     }
 
     /// As [`HistoryRecorder::save`], but a full disk is no error: the changes stay in memory for the next attempt.
-    pub(crate) async fn save_if_room(&self, io: &Io) -> Result<(), StorageError> {
+    pub(crate) async fn save_if_space(&self, io: &Io) -> Result<(), StorageError> {
         self.save(io).await.or_else(StorageError::unless_full)
     }
 }
@@ -148,14 +148,14 @@ pub(crate) async fn remove(
 ) -> Result<(), StorageError> {
     let Some(recorder) = recorder else { return removing.await };
     recorder.change(|history| removals.into_iter().for_each(|removal| history.add_removal(removal)));
-    recorder.save_if_room(io).await?;
+    recorder.save_if_space(io).await?;
     removing.await?;
-    recorder.save_if_room(io).await
+    recorder.save_if_space(io).await
 }
 
 /// Call this when a group's file was written: if the group was deleted before, a missing file is damage again.
 pub(crate) async fn revive(io: &Io, recorder: Option<&HistoryRecorder>, group: &Removal) -> Result<(), StorageError> {
     let Some(recorder) = recorder.filter(|recorder| recorder.get().is_removed(group)) else { return Ok(()) };
     recorder.change(|history| history.drop_removal(group));
-    recorder.save_if_room(io).await
+    recorder.save_if_space(io).await
 }

@@ -70,7 +70,7 @@ impl Index {
 
     /// Adds a frame. Frames must be added in the order of their positions.
     #[inline]
-    pub(crate) fn note(&mut self, offset: u64, position: u64, timestamp_ms: i64) {
+    pub(crate) fn add_position(&mut self, offset: u64, position: u64, timestamp_ms: i64) {
         let entries = &mut self.places.0;
         if entries.last().is_none_or(|last| position >= last.position + self.stride) {
             let time_before_ms = self.time_max_ms.unwrap_or(i64::MIN);
@@ -92,16 +92,16 @@ impl Index {
     }
 
     /// Adds a frame that was read. Padding is left out: nobody looks for it.
-    pub(crate) fn note_frame(&mut self, position: u64, frame: &Frame<'_>) {
+    pub(crate) fn add_frame(&mut self, position: u64, frame: &Frame<'_>) {
         if frame.kind != Kind::Padding {
-            self.note(frame.offset, position, frame.time_ms().unwrap_or(i64::MIN));
+            self.add_position(frame.offset, position, frame.time_ms().unwrap_or(i64::MIN));
         }
         if matches!(frame.kind, Kind::RecordBatch | Kind::BatchWithGaps) {
-            self.note_compressed();
+            self.mark_compressed();
         }
     }
 
-    pub(super) fn note_compressed(&mut self) {
+    pub(super) fn mark_compressed(&mut self) {
         self.may_have_compressed = true;
     }
 
@@ -151,7 +151,7 @@ mod tests {
         let stride = 64 << 10;
         let mut index = Index::new(stride);
         for n in 0..10_000u64 {
-            index.note(n, n * 157, 1000 + n as i64);
+            index.add_position(n, n * 157, 1000 + n as i64);
         }
         assert_eq!(index.places.0.len(), (9_999 * 157 / 65_536 + 1) as usize);
         for offset in [0, 1, 417, 418, 5_000, 9_999, 1 << 40] {
@@ -173,7 +173,7 @@ mod tests {
         // The clock is set back in the middle.
         let time = |n: u64| if n < 60_000 { n as i64 } else { n as i64 - 30_000 };
         for n in 0..100_000u64 {
-            index.note(n, n * 40, time(n));
+            index.add_position(n, n * 40, time(n));
         }
         assert!((ENTRIES_MAX / 2..=ENTRIES_MAX).contains(&index.places.0.len()), "{}", index.places.0.len());
         assert_eq!(index.places.0[0], SidecarEntry::first(0));
@@ -191,7 +191,7 @@ mod tests {
     fn any_other_frame_makes_another_fingerprint() {
         let of = |frames: &[(u64, u64, i64)]| {
             let mut index = Index::new(1);
-            frames.iter().for_each(|(offset, position, time)| index.note(*offset, *position, *time));
+            frames.iter().for_each(|(offset, position, time)| index.add_position(*offset, *position, *time));
             assert_eq!(index.fingerprint(), fingerprint(frames.iter().copied()));
             index.fingerprint()
         };

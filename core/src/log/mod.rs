@@ -8,7 +8,7 @@
 //! Architecture invariant: [`Log`] is private to this folder. Others have a [`LogHandle`]. Its general methods are in
 //! `handle.rs`, and those for one task are in that task's file.
 
-pub(crate) mod abort_room;
+pub(crate) mod abort_space;
 mod activity;
 pub(crate) mod admit;
 mod age;
@@ -73,7 +73,7 @@ use crate::format::layout;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Io, LogKey};
 use crate::units::Instant;
-use abort_room::AbortRoom;
+use abort_space::AbortSpace;
 use activity::Activity;
 pub(crate) use age::CLOCK_SLACK_MS;
 use alloc::format;
@@ -101,7 +101,7 @@ use watermark_file::WatermarkFile;
 pub(crate) enum Roll {
     No,
     /// The active segment must be closed. First everything in it is forced.
-    Wanted,
+    Requested,
     Running,
 }
 
@@ -180,7 +180,7 @@ struct Log {
     size: LogSize,
     memory: MemoryUsage,
     space: Preallocation,
-    abort_room: AbortRoom,
+    abort_space: AbortSpace,
 
     // What the log remembers of its producers.
     dedup: Dedup,
@@ -270,7 +270,7 @@ impl Log {
             size: LogSize::default(),
             memory: MemoryUsage::default(),
             space: Preallocation::default(),
-            abort_room: AbortRoom::default(),
+            abort_space: AbortSpace::default(),
             dedup: Dedup::default(),
             transactions: LogTransactions::default(),
             commit: GroupCommitState::default(),
@@ -366,7 +366,7 @@ impl Log {
             removed: 0,
             kept: None,
             heals: 0,
-            checked: SegmentHealth::Whole,
+            checked: SegmentHealth::Intact,
             begun: Instant(self.io.now().monotonic_ns),
         });
         self.checkpoint_transactions();

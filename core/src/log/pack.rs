@@ -144,7 +144,7 @@ impl LogHandle {
             // A batch stays as long as one of its messages is unconfirmed, so packing again may free nothing. Wait
             // until half of the messages that were left are confirmed.
             let is_new = segment.kept.is_none_or(|kept| live * 2 <= kept && live < kept);
-            segment.checked == SegmentHealth::Whole && live < there && live * 100 < there * below_percent && is_new
+            segment.checked == SegmentHealth::Intact && live < there && live * 100 < there * below_percent && is_new
         });
         found.map(|(_, offsets)| offsets)
     }
@@ -168,7 +168,7 @@ impl LogHandle {
     pub(crate) fn end_of_runs(&self) -> u64 {
         let log = self.borrow();
         let mut closed = log.segments.closed();
-        let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.checked != SegmentHealth::Whole);
+        let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.checked != SegmentHealth::Intact);
         last.map_or(0, |(_, after)| after.base)
     }
 
@@ -221,7 +221,7 @@ impl LogHandle {
         log.retention.due = true;
         let before = core::mem::replace(&mut segment.end, end);
         (segment.index, segment.removed, segment.kept, segment.checked) =
-            (index, removed, Some(live), SegmentHealth::Whole);
+            (index, removed, Some(live), SegmentHealth::Intact);
         segment.heals += 1;
         let old = core::mem::replace(&mut segment.file, file);
         log.resize(end, before);
@@ -261,12 +261,12 @@ pub(crate) async fn pack(io: Io, log: LogHandle, base: u64, keep: PackFilter) ->
 /// Replaces the file of the first segment by one for all these offsets.
 async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64>, keep: &PackFilter) -> PackResult {
     // A merge would keep what is below the log start for longer.
-    let is_wanted = || {
+    let is_requested = || {
         let log = log.borrow();
         log.segments.iter().any(|segment| segment.base == base)
             && !(matches!(keep, PackFilter::All { .. }) && base < log.start())
     };
-    if !is_wanted() {
+    if !is_requested() {
         return PackResult::GivenUp;
     }
     let path = layout::segment(log.dir(), base);
@@ -299,7 +299,7 @@ async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64
         Err(error) => Err(error),
     };
     let new = match written {
-        Ok(Ok(new)) if is_wanted() && !log.borrow().packing.cancelled => new,
+        Ok(Ok(new)) if is_requested() && !log.borrow().packing.cancelled => new,
         given_up => {
             // Nothing relies on the new file yet. So even a failed force of it is no reason to halt.
             io.close(file);

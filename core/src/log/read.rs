@@ -105,17 +105,17 @@ pub(crate) struct RawFrames {
 }
 
 /// Reads messages from `wanted.next` on.
-pub(crate) fn deliver(io: Io, log: LogHandle, wanted: ReadRequest) -> impl Future<Output = ReadResult> {
-    deliver_with(io, log, wanted, ReadOptions::default())
+pub(crate) fn deliver(io: Io, log: LogHandle, request: ReadRequest) -> impl Future<Output = ReadResult> {
+    deliver_with(io, log, request, ReadOptions::default())
 }
 
-pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: ReadRequest, options: ReadOptions<'_>) -> ReadResult {
+pub(crate) async fn deliver_with(io: Io, log: LogHandle, request: ReadRequest, options: ReadOptions<'_>) -> ReadResult {
     let mut sink = FrameSink {
-        delivered: ReadResult { next: wanted.next, hint: wanted.hint, ..ReadResult::default() },
+        delivered: ReadResult { next: request.next, hint: request.hint, ..ReadResult::default() },
         walked: 0,
         full: false,
         log: log.clone(),
-        wanted,
+        requested: request,
         options,
         uncut_below: 0,
         to_unpack: None,
@@ -175,19 +175,19 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: ReadRequest, op
         let base = place.origin.base;
         // Read until this segment ends.
         while !sink.is_full() && place.position < place.end && place.is_there(&log) {
-            let mut asked = length.min(place.end - place.position);
-            let mut read = walk::read(&io, &log, place, asked).await;
-            if read.is_err() && asked > least {
+            let mut requested_bytes = length.min(place.end - place.position);
+            let mut read = walk::read(&io, &log, place, requested_bytes).await;
+            if read.is_err() && requested_bytes > least {
                 // Perhaps only one sector can't be read. Get the messages before it.
-                asked = least;
-                read = walk::read(&io, &log, place, asked).await;
+                requested_bytes = least;
+                read = walk::read(&io, &log, place, requested_bytes).await;
             }
             let damaged = match read {
                 Err(IoError { detail, .. }) => Some((place.position, detail)),
                 Ok(bytes) => {
                     // Frames above the limit may not be written yet. So a short read is an error only if it ends before
                     // the limit.
-                    let is_short = (bytes.len() as u64) < asked;
+                    let is_short = (bytes.len() as u64) < requested_bytes;
                     let SegmentPosition { origin, file, salt, position, .. } = place;
                     let verified = Verified::of(&io, &bytes, salt, position).await;
                     let chunk = SegmentChunk { origin, file, salt, position, bytes: &bytes, verified };
@@ -206,7 +206,9 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: ReadRequest, op
                         {
                             Some((position, "a record that does not end".into()))
                         }
-                        WalkEnd::NeedBytes { position, .. } if position == place.position && asked < length => {
+                        WalkEnd::NeedBytes { position, .. }
+                            if position == place.position && requested_bytes < length =>
+                        {
                             Some((position, "a record that can't be read to its end".into()))
                         }
                         WalkEnd::NeedBytes { position, bytes } => {
@@ -252,8 +254,8 @@ pub(crate) async fn last(io: Io, log: LogHandle, mut offsets: Range<u64>, bytes_
     let (mut last, mut step) = (ReadResult::default(), 1);
     while !offsets.is_empty() && last.damage.is_none() {
         let next = offsets.end.saturating_sub(step).max(offsets.start);
-        let wanted = ReadRequest { next, limit: offsets.end, messages_max: 1, bytes_max, hint: None };
-        let found = deliver(io.clone(), log.clone(), wanted).await;
+        let request = ReadRequest { next, limit: offsets.end, messages_max: 1, bytes_max, hint: None };
+        let found = deliver(io.clone(), log.clone(), request).await;
         if found.messages.is_empty() && found.damage.is_none() {
             (offsets.end, step) = (next, step.saturating_mul(2));
         } else {
@@ -300,8 +302,8 @@ async fn behind_damage(io: &Io, log: &LogHandle, place: SegmentPosition, expecte
     let least = io.scaled(READ_BYTES_MIN);
     let (mut position, mut length) = (place.position, 16 * least);
     while position < place.end && search.found().first.is_none() && place.is_there(log) {
-        let asked = length.min(place.end - position);
-        let bytes = match walk::read(io, log, SegmentPosition { position, ..place }, asked).await {
+        let requested_bytes = length.min(place.end - position);
+        let bytes = match walk::read(io, log, SegmentPosition { position, ..place }, requested_bytes).await {
             Ok(bytes) if bytes.is_empty() => break,
             Ok(bytes) => bytes,
             // Perhaps only one sector can't be read.
@@ -309,7 +311,7 @@ async fn behind_damage(io: &Io, log: &LogHandle, place: SegmentPosition, expecte
                 length = least;
                 continue;
             }
-            Err(_) => Bytes::from(vec![0; asked as usize]),
+            Err(_) => Bytes::from(vec![0; requested_bytes as usize]),
         };
         search.push(&bytes);
         position += bytes.len() as u64;
@@ -319,7 +321,7 @@ async fn behind_damage(io: &Io, log: &LogHandle, place: SegmentPosition, expecte
     let mut log = log.borrow_mut();
     // Above the line, frames may not be written yet.
     if next.offset <= log.durable() {
-        log.hints.note_damage(place.file, place.position, next);
+        log.hints.remember_damage(place.file, place.position, next);
     }
     next
 }
@@ -341,8 +343,8 @@ pub(crate) async fn raw(
         }
         let start = log.borrow().start();
         if offset < start {
-            let sentence = format!("offset {offset} was removed meanwhile; the log begins at {start}");
-            return Err(RequestError::new(Code::OutOfRange, sentence));
+            let message = format!("offset {offset} was removed meanwhile; the log begins at {start}");
+            return Err(RequestError::new(Code::OutOfRange, message));
         }
         // The segment was packed in the meantime. Try again.
     }
@@ -488,7 +490,7 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
 
 /// Collects frames until there are enough for one reply.
 struct FrameSink<'a> {
-    wanted: ReadRequest,
+    requested: ReadRequest,
     options: ReadOptions<'a>,
     delivered: ReadResult,
     /// The offset after the last frame that was read, whether it was wanted or not.
@@ -530,15 +532,15 @@ struct FrameRun {
 
 impl FrameSink<'_> {
     fn is_full(&self) -> bool {
-        self.full || self.messages_left() == 0 || self.delivered.next >= self.wanted.limit
+        self.full || self.messages_left() == 0 || self.delivered.next >= self.requested.limit
     }
 
     fn messages_left(&self) -> u64 {
-        self.wanted.messages_max - self.delivered.count
+        self.requested.messages_max - self.delivered.count
     }
 
     fn bytes_left(&self) -> u64 {
-        self.wanted.bytes_max.saturating_sub(self.delivered.bytes)
+        self.requested.bytes_max.saturating_sub(self.delivered.bytes)
     }
 
     /// Adds a gap: the messages before `end` are gone.
@@ -634,9 +636,9 @@ impl FrameSink<'_> {
         // read it again for its last records. The response is cut at its exact size later.
         let item_bytes = if self.options.prefers_whole_batches { RECORD_BYTES_MIN as u64 } else { ITEM_BYTES };
         let (end, bytes) = (frame.offset + frame.count, totals.bytes + frame.count * item_bytes);
-        let is_wanted = frame.offset == self.delivered.next && end <= self.wanted.limit;
+        let is_requested = frame.offset == self.delivered.next && end <= self.requested.limit;
         let fits = frame.count <= self.messages_left() && (bytes <= self.bytes_left() || end <= self.uncut_below);
-        if self.full || !is_wanted || !fits {
+        if self.full || !is_requested || !fits {
             return false;
         }
         self.delivered.bytes += bytes;
@@ -792,8 +794,8 @@ pub(crate) async fn message(io: Io, log: LogHandle, offset: u64) -> Result<Optio
 
 /// [`message`] for one in a batch that [needs unpacking](needs_unpacking).
 async fn compressed_message(io: Io, log: LogHandle, offset: u64) -> Result<Option<StoredMessage>, RequestError> {
-    let wanted = ReadRequest { next: offset, limit: offset + 1, messages_max: 1, bytes_max: 0, hint: None };
-    let delivered = deliver(io, log, wanted).await;
+    let request = ReadRequest { next: offset, limit: offset + 1, messages_max: 1, bytes_max: 0, hint: None };
+    let delivered = deliver(io, log, request).await;
     if delivered.is_undecided {
         return Err(RequestError::new(Code::Starting, "the end of its transaction is not visible yet; try again"));
     }

@@ -43,7 +43,7 @@ const REPRIEVE_MS: u64 = 2_000;
 #[derive(Debug, Default)]
 pub(super) struct Retention {
     /// The log start that a client has asked for, or that is needed to make room.
-    wanted: u64,
+    requested: u64,
     /// The log start that the policies allowed when they were last checked. It can go back before it is recorded, if a
     /// group moves back.
     allowed: u64,
@@ -113,20 +113,20 @@ impl Retention {
     /// for the publishes in it. A process crash comes, and recovery divides the segment where the log starts. The first part could be removed now, and a
     /// publish from there would be stored again after the next start (P16). So the start alone does not say that publishes are stored.
     pub(crate) fn recovered(start: u64, stored: u64) -> Retention {
-        Retention { wanted: start, prepared: stored, recorded: start, due: true, ..Retention::default() }
+        Retention { requested: start, prepared: stored, recorded: start, due: true, ..Retention::default() }
     }
 
     /// The log start that a client has asked for, or that is needed to make room.
-    pub(crate) fn wanted(&self) -> u64 {
-        self.wanted
+    pub(crate) fn requested(&self) -> u64 {
+        self.requested
     }
 
     fn goal(&self) -> u64 {
-        self.reprieves.iter().map(|reprieve| reprieve.first).fold(self.wanted, u64::min).max(self.allowed)
+        self.reprieves.iter().map(|reprieve| reprieve.first).fold(self.requested, u64::min).max(self.allowed)
     }
 
     /// The id of the cancelled job at this offset is free.
-    pub(super) fn note_freed_id(&mut self, offset: u64) {
+    pub(super) fn remember_freed_id(&mut self, offset: u64) {
         self.freed_id = Some(self.freed_id.map_or(offset, |lowest| lowest.min(offset)));
     }
 
@@ -202,8 +202,8 @@ impl LogHandle {
     /// Whether retention never removes a message.
     pub(crate) fn has_no_retention(&self) -> bool {
         let rules = &self.borrow().rules;
-        let makes_room = rules.drops_oldest && rules.capacity_bytes.is_some();
-        rules.retain_ms.is_none() && rules.retain_bytes.is_none() && !rules.retain_consumed && !makes_room
+        let frees_space = rules.drops_oldest && rules.capacity_bytes.is_some();
+        rules.retain_ms.is_none() && rules.retain_bytes.is_none() && !rules.retain_consumed && !frees_space
     }
 
     /// Whether `retain-consumed` waits for a consumer that has acknowledged everything below `position`: it has
@@ -296,7 +296,7 @@ impl Log {
     /// removed.
     pub(super) fn want_start(&mut self, start: u64) {
         debug_assert!(start <= self.durable(), "only durable messages are removed (P12)");
-        self.retention.wanted = self.retention.wanted.max(start);
+        self.retention.requested = self.retention.requested.max(start);
         // If everything is purged, close the active segment too. Otherwise its space would stay in use.
         if start == self.next() && start > self.active().base {
             self.want_roll();
@@ -305,7 +305,7 @@ impl Log {
 
     /// Whether the record at this offset is removed, or certain to be.
     pub(super) fn is_removing(&self, offset: u64) -> bool {
-        offset < self.retention.wanted.max(self.retention.recorded) || self.retention.drops_active
+        offset < self.retention.requested.max(self.retention.recorded) || self.retention.drops_active
     }
 
     /// Whether a reprieve keeps messages that have to be removed.
@@ -349,7 +349,7 @@ impl Log {
 
     /// Whether a job below this offset may be unfinished. Those that are certain to be removed don't count.
     fn has_unfinished_job_below(&self, end: u64) -> bool {
-        let kept_from = self.retention.wanted.max(self.retention.recorded);
+        let kept_from = self.retention.requested.max(self.retention.recorded);
         self.retention.first_unfinished.is_some_and(|first| first.max(kept_from) < end)
     }
 
@@ -384,7 +384,7 @@ impl Log {
             freed += segment.end;
             start = next.base;
         }
-        self.retention.wanted = self.retention.wanted.max(start);
+        self.retention.requested = self.retention.requested.max(start);
         if freed < bytes && self.next() > self.active().base {
             self.want_roll();
         }
@@ -394,7 +394,7 @@ impl Log {
     pub(super) fn want_roll(&mut self) {
         self.retention.rolls = true;
         if self.roll == Roll::No {
-            self.roll = Roll::Wanted;
+            self.roll = Roll::Requested;
         }
     }
 
@@ -429,7 +429,7 @@ impl Log {
             return Some(RetentionStep::Prepare(to_store.max(retention.prepared)));
         }
         // A roll anchors anyway, so wait for it, unless it can't begin because the disk is full.
-        let no_roll = self.roll == Roll::No || (self.roll == Roll::Wanted && self.space.full && !retention.rolls);
+        let no_roll = self.roll == Roll::No || (self.roll == Roll::Requested && self.space.full && !retention.rolls);
         if retention.next_start() > self.start() && no_roll && self.can_anchor() {
             self.record_start();
             self.watermark.begin_anchoring();

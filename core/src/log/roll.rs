@@ -12,13 +12,13 @@
 //!    directory force*).
 //!
 //! While transactions are open, the new segment is made first, under a temporary name and with their
-//! [space](abort_room), and step 3 renames it. A start removes such a file.
+//! [space](abort_space), and step 3 renames it. A start removes such a file.
 
 use crate::effect::{Effect, FileId};
 use crate::format::layout;
 use crate::io::{Io, StorageError};
 use crate::log::index::IndexEntries;
-use crate::log::{LogHandle, Roll, SlotRole, abort_room, anchor, clean, retention};
+use crate::log::{LogHandle, Roll, SlotRole, abort_space, anchor, clean, retention};
 use alloc::rc::Rc;
 
 /// Rolls, and returns the index of the closed segment. On `Full` nothing is damaged, and the roll can be repeated.
@@ -69,13 +69,13 @@ struct NextSegment {
 
 /// If transactions are open, does all that needs space while the old segment still has theirs.
 async fn prepare_next(io: &Io, log: &LogHandle, path: &str) -> Result<Option<NextSegment>, StorageError> {
-    let reserved_bytes = log.borrow().abort_room_to_reserve();
+    let reserved_bytes = log.borrow().abort_space_to_reserve();
     if reserved_bytes == 0 {
         return Ok(None);
     }
     retention::prepare_at_roll(io, log).await?;
     let file = io.create(layout::tmp(path)).await.map_err(StorageError::full_or_halt)?;
-    match abort_room::reserve(io, file, 0, reserved_bytes).await {
+    match abort_space::reserve(io, file, 0, reserved_bytes).await {
         Err(full @ StorageError::Full(_)) => {
             discard(io, file, path).await?;
             // To remove the old segment may be the only way to get space (P11). The transactions get it first.

@@ -48,8 +48,8 @@ impl Segments {
         &mut self.0[index]
     }
 
-    pub(super) fn find_mut(&mut self, is_wanted: impl Fn(&Segment) -> bool) -> Option<&mut Segment> {
-        self.0.iter_mut().find(|segment| is_wanted(segment))
+    pub(super) fn find_mut(&mut self, is_requested: impl Fn(&Segment) -> bool) -> Option<&mut Segment> {
+        self.0.iter_mut().find(|segment| is_requested(segment))
     }
 
     /// Adds the new active segment.
@@ -98,7 +98,7 @@ pub(crate) enum SegmentHealth {
     /// This process has not read them yet. So `removed` and the fingerprint of the index are not known.
     NotYet,
     /// This process has read or written all of them.
-    Whole,
+    Intact,
     /// Some of them can't be read.
     Damaged,
 }

@@ -29,7 +29,7 @@ pub(crate) struct TimeSearch<'a> {
     pub(crate) times: TimeBounds,
     /// It concerns the messages below this offset.
     pub(crate) limit: u64,
-    pub(crate) is_wanted: &'a dyn Fn() -> bool,
+    pub(crate) is_requested: &'a dyn Fn() -> bool,
 }
 
 /// The best message so far.
@@ -53,9 +53,9 @@ impl TimeSearch<'_> {
 
     async fn latest(&self) -> Result<Option<BestMatch>, RequestError> {
         // The message with the highest time that was noted may be gone.
-        let noted = self.times.borrow().iter().map(|(_, max)| *max).max().unwrap_or(i64::MIN);
-        let found = match self.from(0, noted, false).await? {
-            None if noted > i64::MIN => self.from(0, i64::MIN, false).await?,
+        let known_max = self.times.borrow().iter().map(|(_, max)| *max).max().unwrap_or(i64::MIN);
+        let found = match self.from(0, known_max, false).await? {
+            None if known_max > i64::MIN => self.from(0, i64::MIN, false).await?,
             found => found,
         };
         match found {
@@ -76,11 +76,11 @@ impl TimeSearch<'_> {
                 (next, begin, reads, highest) = (end, end, 0, i64::MIN);
                 continue;
             }
-            if !(self.is_wanted)() || self.log.borrow().activity.is_winding_down() {
+            if !(self.is_requested)() || self.log.borrow().activity.is_winding_down() {
                 return Err(RequestError::new(Code::Stopping, "the search was given up; try again"));
             }
             let bytes_max = self.io.scaled(READ_BYTES);
-            let wanted = ReadRequest { next, limit: self.limit, messages_max: u64::MAX, bytes_max, hint };
+            let request = ReadRequest { next, limit: self.limit, messages_max: u64::MAX, bytes_max, hint };
             let is_head_enough = move |batch: &RecordBatch<'_>| !takes_first || *batch.times_ms().end() < time_ms;
             // As in Kafka, the result can be an aborted record. So the noted times hold for both isolation levels.
             let options = read::ReadOptions {
@@ -88,7 +88,7 @@ impl TimeSearch<'_> {
                 isolation: Isolation::Uncommitted,
                 ..Default::default()
             };
-            let delivered = read::deliver_with(self.io.clone(), self.log.clone(), wanted, options).await;
+            let delivered = read::deliver_with(self.io.clone(), self.log.clone(), request, options).await;
             delivered.messages.for_each_stored(|item| {
                 let seen = match item {
                     StoredItem::Plain(Item::Message { offset, message, .. }) => {

@@ -45,7 +45,7 @@ impl LogHandle {
         let before = record.len();
         copy_from(kept.chain(log.commit.queued()), from.position..to.position, record);
         assert_eq!((record.len() - before) as u64, to.position - from.position, "a record leaves no hole");
-        log.commit.note_covered(log.io.now().monotonic_ns, to.offset - from.offset);
+        log.commit.count_covered(log.io.now().monotonic_ns, to.offset - from.offset);
         log.commit.coverage.cover(to);
         (to.offset - from.offset, to)
     }
@@ -65,7 +65,7 @@ impl LogHandle {
     pub(crate) fn cover_by_own_force(&self) {
         let log = &mut *self.borrow_mut();
         let end = log.end();
-        log.commit.coverage.own_wanted = end.offset;
+        log.commit.coverage.requested_own = end.offset;
         log.commit.coverage.cover(end);
     }
 
@@ -149,13 +149,13 @@ impl Log {
         let commit = &self.commit;
         commit.flush_now
             || self.roll != Roll::No
-            || commit.coverage.own_wanted.max(self.retention.wanted()) > commit.forced
+            || commit.coverage.requested_own.max(self.retention.requested()) > commit.forced
     }
 
     /// Whether the anchoring that a checkpoint waits for can begin. If so, it counts as begun.
-    pub(super) fn begin_wanted_anchor(&mut self) -> bool {
+    pub(super) fn begin_requested_anchor(&mut self) -> bool {
         let begins =
-            self.owes_anchor() && self.own_durable() >= self.commit.coverage.anchor_wanted && self.can_anchor();
+            self.owes_anchor() && self.own_durable() >= self.commit.coverage.requested_anchor && self.can_anchor();
         if begins {
             self.watermark.begin_anchoring();
         }
@@ -165,7 +165,7 @@ impl Log {
     /// If the disk is too full to write a slot, a checkpoint goes on without: it is what makes room.
     pub(super) fn owes_anchor(&self) -> bool {
         let is_stuck = self.retention.blocked || self.commit.slot_failed;
-        self.watermark.anchored() < self.commit.coverage.anchor_wanted && !is_stuck && !self.activity.is_deleted()
+        self.watermark.anchored() < self.commit.coverage.requested_anchor && !is_stuck && !self.activity.is_deleted()
     }
 
     /// Whether frames that the commit log covers, or is about to, may stay in memory.

@@ -226,17 +226,17 @@ async fn load(io: &Io, closed: &ClosedSegmentInfo) -> Option<IndexEntries> {
 /// Whether the frame of this entry really is at its position.
 async fn stands(io: &Io, log: &LogHandle, closed: &ClosedSegmentInfo, entry: SidecarEntry) -> bool {
     const FRAME_BYTES_GUESSED: u64 = 4 << 10;
-    let mut wanted = io.scaled(FRAME_BYTES_GUESSED);
+    let mut requested = io.scaled(FRAME_BYTES_GUESSED);
     loop {
         // Retention may have closed the file in the meantime.
         if !is_there(log, closed) {
             return false;
         }
         let left = closed.end.saturating_sub(entry.position);
-        let Ok(bytes) = io.read(closed.file, entry.position, wanted.min(left) as u32).await else { return false };
+        let Ok(bytes) = io.read(closed.file, entry.position, requested.min(left) as u32).await else { return false };
         match frame::decode(&bytes, closed.salt) {
             Decoded::Frame(frame) => return frame.offset == entry.offset,
-            Decoded::NeedBytes(n) if n as u64 > wanted && n as u64 <= left => wanted = n as u64,
+            Decoded::NeedBytes(n) if n as u64 > requested && n as u64 <= left => requested = n as u64,
             _ => return false,
         }
     }
@@ -247,15 +247,15 @@ async fn stands(io: &Io, log: &LogHandle, closed: &ClosedSegmentInfo, entry: Sid
 async fn rebuild(io: &Io, log: &LogHandle, indexes: &IndexCache, segment: &ClosedSegmentInfo) -> CachedIndex {
     let check = SegmentCheck::begin(&log.borrow(), segment.base);
     let Some(mut check) = check else { return CachedIndex { places: Rc::default(), made: true } };
-    let (places, is_whole) = loop {
+    let (places, is_intact) = loop {
         match check.read_on(io, log).await {
             CheckProgress::More => {}
-            CheckProgress::Whole(places) => break (places, true),
+            CheckProgress::Intact(places) => break (places, true),
             CheckProgress::Damaged(_) | CheckProgress::Gone => break (check.into_places(), false),
         }
     };
     let kept = CachedIndex { places, made: true };
-    if is_whole && is_there(log, segment) {
+    if is_intact && is_there(log, segment) {
         indexes.keep(segment.file, kept.clone());
         // The fingerprint may have been unknown until now.
         if let Some(segment) = closed(log, segment.base) {

@@ -90,8 +90,8 @@ impl Log {
 
     /// How far zeros are written ahead: half the size of the log, up to `--space-ahead`.
     fn zeros_ahead(&self) -> u64 {
-        let wanted = if self.space.pace.is_scarce { 0 } else { self.bytes() / 2 };
-        wanted.max(1).next_multiple_of(BLOCK_BYTES).min(self.config.space_ahead)
+        let requested = if self.space.pace.is_scarce { 0 } else { self.bytes() / 2 };
+        requested.max(1).next_multiple_of(BLOCK_BYTES).min(self.config.space_ahead)
     }
 
     fn margin_of_zeros(&self) -> u64 {

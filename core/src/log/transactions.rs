@@ -227,25 +227,25 @@ impl Log {
     }
 
     /// These records have got their offsets.
-    pub(super) fn note_records(&mut self, offsets: Range<u64>, transaction: TransactionKey, epoch: i16) {
+    pub(super) fn track_records(&mut self, offsets: Range<u64>, transaction: TransactionKey, epoch: i16) {
         let segment = self.active().base;
         if self.transactions.index.find_open(transaction).is_none() {
             assert!(offsets.start >= self.durable(), "a new transaction takes no stable offset back (P24)");
             self.transactions.unstable.insert(offsets.start, NO_MARKER);
         }
-        self.transactions.index.note_records(segment, offsets, transaction, epoch);
+        self.transactions.index.track_records(segment, offsets, transaction, epoch);
         self.count_transactions();
     }
 
     /// This marker has got its offset.
-    pub(super) fn note_marker(&mut self, offset: u64, marker: Marker) {
+    pub(super) fn track_marker(&mut self, offset: u64, marker: Marker) {
         let segment = self.active().base;
         if marker.first_offset < offset {
             let before = self.transactions.unstable.insert(marker.first_offset, offset);
             debug_assert_eq!(before, Some(NO_MARKER), "a transaction holds readers back until its only marker (P24)");
             self.transactions.ending.push_back(marker.first_offset);
         }
-        self.transactions.index.note_marker(segment, offset, marker);
+        self.transactions.index.track_marker(segment, offset, marker);
         self.count_transactions();
     }
 
@@ -260,13 +260,13 @@ impl Log {
     /// Updates what the transactions take of the memory, of the active segment, and of the ballast.
     fn count_transactions(&mut self) {
         const UNSTABLE_BYTES: u64 = 256;
-        let (visible, room_of_marker) = (self.visible_markers(), self.room_of_marker());
+        let (visible, space_of_marker) = (self.visible_markers(), self.space_of_marker());
         let LogTransactions { index, unstable, ending, memory, .. } = &mut self.transactions;
         while let Some(first) = ending.pop_front_if(|first| unstable[&*first] < visible) {
             unstable.remove(&first);
         }
-        self.abort_room.bytes = index.open().len() as u64 * room_of_marker;
+        self.abort_space.bytes = index.open().len() as u64 * space_of_marker;
         *memory = index.encoded_bytes() * MEMORY_PER_ENCODED_BYTE + unstable.len() as u64 * UNSTABLE_BYTES;
-        self.dedup.set_transaction_bytes(index.encoded_bytes() + self.abort_room.bytes);
+        self.dedup.set_transaction_bytes(index.encoded_bytes() + self.abort_space.bytes);
     }
 }

@@ -172,9 +172,9 @@ pub(super) async fn from(
     let (end, mut length) = (place.end, io.scaled(READ_BYTES_MIN * 16));
     let mut next = place.origin.base;
     while place.position < end && place.is_there(log) {
-        let asked = length.min(end - place.position) as u32;
-        let bytes = read(io, log, place, asked.into()).await.map_err(|_| place.position)?;
-        let is_short = (bytes.len() as u32) < asked;
+        let requested_bytes = length.min(end - place.position) as u32;
+        let bytes = read(io, log, place, requested_bytes.into()).await.map_err(|_| place.position)?;
+        let is_short = (bytes.len() as u32) < requested_bytes;
         let verified = Verified::of(io, &bytes, place.salt, place.position).await;
         let walked = frames(io, &bytes, place.salt, place.position, &verified, |position, frame, _| {
             next = frame.offset + frame.count;

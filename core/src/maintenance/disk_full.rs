@@ -74,7 +74,7 @@ impl DiskFull {
         if lacks_space && !mem::replace(&mut self.lacks_space, true) {
             for partition in partitions.all_mut().filter(|it| !it.log().stores_progress()) {
                 partition.log().set_full(true);
-                partition.progress(cx, partition.log().key(), LogProgress::ROOM);
+                partition.progress(cx, partition.log().key(), LogProgress::FREE_SPACE);
             }
         }
     }

@@ -71,9 +71,9 @@ impl FeatureUpgrade {
     }
 
     /// For work that tries again by itself. It may free space, so a full disk does not prevent the attempt.
-    pub(super) fn try_to_enable(&mut self, cx: &mut Context, wanted: FrameFeatures) {
-        if self.tasks.is_empty() && cx.is_serving() && !cx.io.enabled_features().contains(wanted) {
-            self.begin(cx, wanted);
+    pub(super) fn try_to_enable(&mut self, cx: &mut Context, requested: FrameFeatures) {
+        if self.tasks.is_empty() && cx.is_serving() && !cx.io.enabled_features().contains(requested) {
+            self.begin(cx, requested);
         }
     }
 

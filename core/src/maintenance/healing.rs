@@ -32,7 +32,7 @@ pub(super) struct Healing {
     /// The damaged files that wait to be healed, each with the copies in which it is damaged. `None` is the primary.
     waiting: OrderedMap<(LogKey, LogFile), OrderedSet<Option<CopyId>>>,
     /// The files that could not be healed because the disk was full. They return to `waiting` once there is free space.
-    without_room: OrderedMap<(LogKey, LogFile), OrderedSet<Option<CopyId>>>,
+    without_space: OrderedMap<(LogKey, LogFile), OrderedSet<Option<CopyId>>>,
     /// The task that heals a file. This task and `scrubbing` can wait for the copies instead of for an effect of their
     /// own, so `copies_changed` resumes them.
     in_flight: Option<TaskId>,
@@ -59,7 +59,7 @@ impl Healing {
         Healing {
             copies: None,
             waiting: OrderedMap::new(),
-            without_room: OrderedMap::new(),
+            without_space: OrderedMap::new(),
             in_flight: None,
             scrubbing: None,
             tasks: Tasks::new(TaskOwner::Maintenance),
@@ -132,8 +132,8 @@ impl Healing {
     /// Begins to heal the next file that is ready for it. Returns whether anything has changed.
     #[inline]
     pub(super) fn begin_next(&mut self, cx: &mut Context, partitions: &Partitions) -> bool {
-        if !self.without_room.is_empty() && !partitions.storage().disk.is_full() {
-            for (file, places) in core::mem::take(&mut self.without_room) {
+        if !self.without_space.is_empty() && !partitions.storage().disk.is_full() {
+            for (file, places) in core::mem::take(&mut self.without_space) {
                 self.waiting.entry(file).or_default().extend(places);
             }
         }
@@ -276,7 +276,7 @@ impl Healing {
         if let Some(reason) = &failure {
             report(&cx.io, "HEAL_FAILED", &file.path(log.dir()), None, ("reason", reason));
             if log.storage().disk.is_full() {
-                self.without_room.entry((log.key(), file.clone())).or_default().extend(places);
+                self.without_space.entry((log.key(), file.clone())).or_default().extend(places);
             }
         } else {
             self.healed += 1;
@@ -329,8 +329,8 @@ impl Healing {
 /// of the round would not show that for an active segment.
 async fn reread(io: Io, log: LogHandle, offsets: Vec<Offset>) -> HealingResult {
     for offset in offsets {
-        let wanted = ReadRequest { next: offset.0, limit: offset.0 + 1, messages_max: 1, bytes_max: 0, hint: None };
-        if read::deliver(io.clone(), log.clone(), wanted).await.damage.is_none() {
+        let request = ReadRequest { next: offset.0, limit: offset.0 + 1, messages_max: 1, bytes_max: 0, hint: None };
+        if read::deliver(io.clone(), log.clone(), request).await.damage.is_none() {
             log.count_as_readable(offset);
         }
     }

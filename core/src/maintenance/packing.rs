@@ -155,7 +155,7 @@ impl Packing {
         if let Some((id, damage)) = self.compaction.resume(cx, partitions, task) {
             cx.notify(Notice::Damaged);
             if let Some(partition) = partitions.get(id) {
-                report_failure(cx, partition, partition.log().start(), damage.sentence);
+                report_failure(cx, partition, partition.log().start(), damage.message);
             }
         }
         let Some((id, base, packed)) = self.tasks.resume(task) else { return self.compaction.has_candidate() };

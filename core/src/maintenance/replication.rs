@@ -306,7 +306,7 @@ impl Replication {
                 self.save_history(cx);
                 let mut copies = self.copies.borrow_mut();
                 let copy = copies.get_mut(id);
-                (copy.state, copy.task) = (CopyState::Whole, None);
+                (copy.state, copy.task) = (CopyState::Complete, None);
             }
             Some(ReplicationResult::Making(id, Err(ResyncError::Destination(error)))) => {
                 self.failed(cx, partitions, id, &error)
@@ -467,7 +467,7 @@ impl Replication {
             self.lose(cx, copy, &format!("it has not answered for {silence_ms} ms"));
         }
         self.copies.borrow_mut().close_silent_relay(cx);
-        let news = self.copies.borrow_mut().note_silent_store(now.0, timeout_ms);
+        let news = self.copies.borrow_mut().track_silent_store(now.0, timeout_ms);
         if let Some(name) = news {
             let reason = format!("the store has not answered for {timeout_ms} ms; nobody waits for it until it does");
             report_copy(cx, "COPY_SILENT", &name, &reason);

@@ -221,7 +221,7 @@ impl Scrub {
         round.checked_bytes += bytes;
         match progress {
             Ok(CheckProgress::More) => round.running = Some((log.key().partition, check)),
-            Ok(CheckProgress::Whole(_) | CheckProgress::Gone) => {}
+            Ok(CheckProgress::Intact(_) | CheckProgress::Gone) => {}
             Ok(CheckProgress::Damaged(damage)) => {
                 round.damaged += 1;
                 let fields = [

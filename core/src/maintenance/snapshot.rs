@@ -57,7 +57,7 @@ enum SnapshotStage {
     Linking(ConnectionId),
     Filling(ConnectionId),
     /// This connection uses it.
-    Whole(ConnectionId),
+    Complete(ConnectionId),
     Removing,
 }
 
@@ -122,7 +122,7 @@ impl Snapshot {
     }
 
     pub(super) fn end(&mut self, cx: &mut Context, connection: ConnectionId) -> HandlerResult {
-        if self.stage != SnapshotStage::Whole(connection) {
+        if self.stage != SnapshotStage::Complete(connection) {
             return Err(no_snapshot("this connection has no snapshot; the broker removes it when the disk is full"));
         }
         self.remove(cx);
@@ -161,10 +161,10 @@ impl Snapshot {
     fn filled(&mut self, cx: &mut Context, operation: OperationId, filled: Result<(), SnapshotError>) {
         let error = match filled {
             Ok(()) if !self.given_up.get() => {
-                self.stage = SnapshotStage::Whole(operation.connection);
+                self.stage = SnapshotStage::Complete(operation.connection);
                 return cx.outbox.answer(operation, Reply::Snapshot { directory: cx.config.directory.clone() });
             }
-            _ if !cx.is_serving() => cx.refusal(),
+            _ if !cx.is_serving() => cx.not_serving_error(),
             Err(SnapshotError::Failed(error)) => no_snapshot(format!("the snapshot could not be made: {error}")),
             _ => RequestError::new(Code::DiskFull, "the disk is full; the snapshot was removed"),
         };
@@ -209,7 +209,7 @@ impl Snapshot {
         match self.stage {
             SnapshotStage::No => return false,
             SnapshotStage::Linking(_) | SnapshotStage::Filling(_) => self.give_up(),
-            SnapshotStage::Whole(_) => self.remove(cx),
+            SnapshotStage::Complete(_) => self.remove(cx),
             SnapshotStage::Removing => {}
         }
         self.frees_space = true;
@@ -221,13 +221,13 @@ impl Snapshot {
     pub(super) fn leave(&mut self, cx: &mut Context, connection: ConnectionId) {
         match self.stage {
             SnapshotStage::Linking(owner) | SnapshotStage::Filling(owner) if owner == connection => self.give_up(),
-            SnapshotStage::Whole(owner) if owner == connection => self.remove(cx),
+            SnapshotStage::Complete(owner) if owner == connection => self.remove(cx),
             _ => {}
         }
     }
 
     pub(super) fn is_used_by(&self, connection: ConnectionId) -> bool {
-        self.stage == SnapshotStage::Whole(connection)
+        self.stage == SnapshotStage::Complete(connection)
     }
 
     /// Ends what is running after its current step.

@@ -115,7 +115,7 @@ struct CallerState {
     connection: ConnectionId,
     peer: String,
     /// The name that its worker has given, or else `peer`.
-    shown_name: RefCell<Rc<str>>,
+    rendered_name: RefCell<Rc<str>>,
     reached: RefCell<Reached>,
     principal: RefCell<Principal>,
     /// The name under which it consumes, if it has given one.
@@ -171,8 +171,8 @@ impl Caller {
     }
 
     /// What lists of jobs call it.
-    pub(crate) fn shown_name(&self) -> Rc<str> {
-        self.0.shown_name.borrow().clone()
+    pub(crate) fn rendered_name(&self) -> Rc<str> {
+        self.0.rendered_name.borrow().clone()
     }
 
     /// Whose leases from before a restart it may take up.
@@ -260,7 +260,7 @@ impl CallerControl {
     pub(crate) fn new(connection: ConnectionId, peer: String, principal: Principal) -> CallerControl {
         CallerControl(Caller(Rc::new(CallerState {
             connection,
-            shown_name: RefCell::new(peer.as_str().into()),
+            rendered_name: RefCell::new(peer.as_str().into()),
             peer,
             reached: RefCell::default(),
             principal: RefCell::new(principal),
@@ -294,7 +294,7 @@ impl CallerControl {
 
     /// See `SessionCommand::Worker`.
     pub(crate) fn set_worker(&self, name: Option<&str>, token: Option<u64>, creates_queues: bool) {
-        self.state().shown_name.replace(name.unwrap_or(self.peer()).into());
+        self.state().rendered_name.replace(name.unwrap_or(self.peer()).into());
         let mut usage = self.usage();
         (usage.token, usage.creates_no_queue) = (token, !creates_queues);
     }

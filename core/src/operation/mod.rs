@@ -34,12 +34,13 @@ pub(crate) struct Operation {
     pub(crate) deadline: Option<Instant>,
     /// When it began to wait for a reprieve (`broker/reprieves.rs`).
     pub(crate) delayed_since: Option<Instant>,
-    /// It belongs to a command for streams. Its client expects that a publish creates its topic, that a consumer may have any number of
-    /// messages, and that one without messages is listed.
-    pub(crate) is_for_streams: bool,
-    /// It belongs to a command of Redis, so a topic that it deletes or creates continues its ids (P2). Kafka's
-    /// operations have `is_for_streams` too, but their topics begin anew.
-    pub(crate) continues_ids: bool,
+    /// The rules of streams hold: a publish creates its topic, a consumer may have any number of messages, and one without
+    /// messages is listed. Set for Redis's commands for streams, and for the scripts of a connection that does not know
+    /// partitions, such as Kafka's.
+    pub(crate) has_stream_rules: bool,
+    /// It belongs to a command of Redis, so a topic that it deletes or creates continues its ids (P2).  The topics of
+    /// other clients begin anew.
+    pub(crate) is_of_redis: bool,
     /// The name of a topic stands for all its partitions, and the reply tells the partition.
     pub(crate) knows_partitions: bool,
     /// It was passed to one partition, but takes the messages of any (`partition/rotation.rs`).

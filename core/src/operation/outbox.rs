@@ -58,7 +58,7 @@ impl Outbox {
     pub(crate) fn refuse(&mut self, operation: OperationId, mut error: RequestError) {
         // Kafka's errors quote only what the client has sent.
         if error.for_kafka().is_none() {
-            error.sentence = names::unescape_in_sentence(&error.sentence);
+            error.message = names::unescape_in_error_message(&error.message);
         }
         self.push(operation, Output::Refused(error));
     }

@@ -22,7 +22,7 @@ impl Operation {
     pub(crate) fn may_see_group(&self, group: &str) -> bool {
         match &*self.caller.principal() {
             Principal::Provisioned(user) => user.has(self.needs.group, Resource::Group, group, self.caller.peer()),
-            _ => self.has_right(Right::Observe, &group_commit::shown_name(group)),
+            _ => self.has_right(Right::Observe, &group_commit::rendered_name(group)),
         }
     }
 

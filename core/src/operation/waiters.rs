@@ -12,7 +12,7 @@ use alloc::sync::Arc;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum WakeCondition {
     /// Space in a log: a roll, a chunk of reserved space or a write.
-    Room(LogKey),
+    FreeSpace(LogKey),
     /// Consumers may get more messages.
     Visible(PartitionId),
     /// The same, for an operation that reads none. At its deadline it runs again.
@@ -57,7 +57,9 @@ impl WakeCondition {
     /// The partition that has the waiters. `None`: the broker has them.
     pub(crate) fn partition(&self) -> Option<PartitionId> {
         match self {
-            WakeCondition::Room(log) | WakeCondition::Message(log) | WakeCondition::Reads(log) => Some(log.partition),
+            WakeCondition::FreeSpace(log) | WakeCondition::Message(log) | WakeCondition::Reads(log) => {
+                Some(log.partition)
+            }
             WakeCondition::Replicated(id) | WakeCondition::DeadLetter(id) => Some(*id),
             WakeCondition::Pause => None,
             WakeCondition::Visible(id)

@@ -97,21 +97,24 @@ impl<K, V> OrderedMap<K, V> {
         while self.remove_next(&mut slot, &mut |key, value| !keep(key, value)).is_some() {}
     }
 
-    /// Removes the entries that `is_wanted` chooses, while the iterator advances.
-    pub(crate) fn extract_if(&mut self, mut is_wanted: impl FnMut(&K, &mut V) -> bool) -> impl Iterator<Item = (K, V)> {
+    /// Removes the entries that `is_requested` chooses, while the iterator advances.
+    pub(crate) fn extract_if(
+        &mut self,
+        mut is_requested: impl FnMut(&K, &mut V) -> bool,
+    ) -> impl Iterator<Item = (K, V)> {
         let mut slot = MapSlot::default();
-        core::iter::from_fn(move || self.remove_next(&mut slot, &mut is_wanted))
+        core::iter::from_fn(move || self.remove_next(&mut slot, &mut is_requested))
     }
 
     /// Removes the first wanted entry from `slot` on, and leaves `slot` at the entry after it.
     #[inline(never)]
-    fn remove_next(&mut self, slot: &mut MapSlot, is_wanted: &mut dyn FnMut(&K, &mut V) -> bool) -> Option<(K, V)> {
+    fn remove_next(&mut self, slot: &mut MapSlot, is_requested: &mut dyn FnMut(&K, &mut V) -> bool) -> Option<(K, V)> {
         loop {
             let Some((key, value)) = self.chunks.get_mut(slot.chunk)?.get_mut(slot.index) else {
                 *slot = MapSlot { chunk: slot.chunk + 1, index: 0 };
                 continue;
             };
-            if is_wanted(key, value) {
+            if is_requested(key, value) {
                 return Some(self.remove_at(*slot));
             }
             slot.index += 1;

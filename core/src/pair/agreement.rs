@@ -109,7 +109,7 @@ impl Agreement {
 
     /// Records the other machine's link addresses, and returns whether they have changed. An earlier version sends no
     /// addresses, and then the old ones stay.
-    pub(super) fn note_partner(&mut self, link_addresses: &[String]) -> bool {
+    pub(super) fn remember_partner(&mut self, link_addresses: &[String]) -> bool {
         let is_news = !link_addresses.is_empty() && self.partner != link_addresses;
         if is_news {
             self.partner = link_addresses.to_vec();
@@ -140,8 +140,8 @@ impl Agreement {
     }
 
     /// Marks this machine's certificate as expired once it is. Returns whether this call has marked it.
-    pub(super) fn note_expiry(&mut self, wall_ms: i64) -> bool {
-        compared::note_expiry(&mut self.own, &self.config, wall_ms)
+    pub(super) fn mark_if_expired(&mut self, wall_ms: i64) -> bool {
+        compared::mark_if_expired(&mut self.own, &self.config, wall_ms)
     }
 
     /// Records the standby's current settings, and stops holding each setting on which both machines now agree.

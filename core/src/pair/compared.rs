@@ -56,7 +56,7 @@ pub(super) fn values_of(config: &Config) -> ComparedSettings {
 
 /// Marks the certificate in `values` as expired once it is, and returns whether this call has marked it. So a
 /// certificate that was renewed on one machine only is no difference until the other machine's has expired.
-pub(super) fn note_expiry(values: &mut ComparedSettings, config: &Config, wall_ms: i64) -> bool {
+pub(super) fn mark_if_expired(values: &mut ComparedSettings, config: &Config, wall_ms: i64) -> bool {
     const EXPIRED: &str = "expired";
     config.process.certificate_ends_ms.is_some_and(|end_ms| wall_ms > end_ms)
         && values.insert(CERTIFICATE.into(), EXPIRED.into()).is_none_or(|before| before != EXPIRED)

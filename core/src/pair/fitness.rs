@@ -56,10 +56,10 @@ impl Probe {
 }
 
 impl Fitness {
-    /// Returns whether the caller is to probe the store now. `is_wanted`: a takeover waits for the result, so the
+    /// Returns whether the caller is to probe the store now. `is_requested`: a takeover waits for the result, so the
     /// shorter interval applies.
-    pub(super) fn begin_store_probe(&mut self, now: Instant, is_wanted: bool) -> bool {
-        let is_urgent = is_wanted || self.store.error().is_some();
+    pub(super) fn begin_store_probe(&mut self, now: Instant, is_requested: bool) -> bool {
+        let is_urgent = is_requested || self.store.error().is_some();
         self.store.begin_after(now, if is_urgent { STORE_RETRY_MS } else { STORE_MS })
     }
 
@@ -73,7 +73,7 @@ impl Fitness {
         // The last probe's success says nothing about a much larger lag, and its lack of space nothing about a smaller
         // one.
         let has_changed = match (lag_bytes, self.lag_bytes) {
-            (Some(lag), Some(before)) if self.lacks_room() => lag < before,
+            (Some(lag), Some(before)) if self.lacks_space() => lag < before,
             (Some(lag), Some(before)) => lag > before + LAG_STEP_BYTES,
             (lag, _) => lag.is_some(),
         };
@@ -92,7 +92,7 @@ impl Fitness {
         self.store.result.is_some() && self.disk.result.is_some()
     }
 
-    pub(super) fn lacks_room(&self) -> bool {
+    pub(super) fn lacks_space(&self) -> bool {
         self.disk.error().is_some_and(|error| error.kind == IoErrorKind::NoSpace)
     }
 
@@ -100,7 +100,7 @@ impl Fitness {
     pub(super) fn obstacle(&self, now: Instant) -> Option<&'static str> {
         if self.disk.is_running && self.disk.begun.is_some_and(|begun| now.ms_since(begun) >= HANGS_MS) {
             Some("the standby's disk hangs")
-        } else if self.lacks_room() {
+        } else if self.lacks_space() {
             Some("the standby's disk has too little room for a takeover; make some")
         } else if self.disk.error().is_some() {
             Some("the standby can't write to its disk")

@@ -56,7 +56,7 @@ impl Forwarder {
                 return Ok(HandlerOutcome::Done(Reply::Forwarded(output.unwrap_or_default())));
             }
         } else if is_over || (way == LinkAvailability::Open && !self.is_offered) {
-            return Err(cx.refusal());
+            return Err(cx.not_serving_error());
         } else if way == LinkAvailability::Open && self.open.len() < REQUESTS_MAX {
             let user = match &*op.caller.principal() {
                 Principal::Unknown | Principal::Operator => String::new(),

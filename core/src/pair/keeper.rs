@@ -63,7 +63,7 @@ impl PredecessorInfo {
             SettingsFile { values: protection::keeping_all(&config), ..SettingsFile::default() }
         });
         let mut agreement = Agreement::new(config, self.writer, file, compared::parse(&self.heard));
-        agreement.note_partner(&self.link_addresses);
+        agreement.remember_partner(&self.link_addresses);
         agreement
     }
 }
@@ -129,8 +129,8 @@ impl SettingsKeeper {
     pub(super) fn heard(&mut self, cx: &mut Context, link: &mut Link, standby: &LinkMessage) {
         let settings = standby.settings.as_str();
         let has_new_users = standby.users.as_ref().is_some_and(|users| self.agreement.follow_users(users));
-        let has_moved = self.agreement.note_partner(&standby.link_addresses);
-        let has_expired = self.agreement.note_expiry(cx.io.now().wall_ms);
+        let has_moved = self.agreement.remember_partner(&standby.link_addresses);
+        let has_expired = self.agreement.mark_if_expired(cx.io.now().wall_ms);
         self.has_new_config |= has_new_users;
         if has_new_users || has_moved || has_expired || self.compared.as_deref() != Some(settings) {
             self.compared = Some(settings.into());
@@ -186,9 +186,9 @@ impl SettingsKeeper {
             match result {
                 Ok(()) => cx.answer_at(Some(Level::Replicated), ReplyAt::forced(operation)),
                 Err(StorageError::Full(_)) => {
-                    let sentence = "the differences are accepted, but the disk is too full to store that; make room, \
+                    let message = "the differences are accepted, but the disk is too full to store that; make room, \
                                     and repeat it";
-                    cx.outbox.refuse(operation, RequestError::new(Code::DiskFull, sentence));
+                    cx.outbox.refuse(operation, RequestError::new(Code::DiskFull, message));
                 }
                 // The broker's halt answers the operation.
                 Err(StorageError::Halt(_)) => {}

@@ -138,16 +138,16 @@ impl Link {
     }
 
     /// Called on a standby when its configuration is set or has changed.
-    pub(crate) fn note_config(&mut self, cx: &Context) {
+    pub(crate) fn apply_config(&mut self, cx: &Context) {
         (self.values, self.users) = (compared::values_of(&cx.config), cx.config.users.clone());
-        compared::note_expiry(&mut self.values, &cx.config, cx.io.now().wall_ms);
+        compared::mark_if_expired(&mut self.values, &cx.config, cx.io.now().wall_ms);
         self.settings = compared::render(&self.values);
     }
 
     /// Called on a standby after each event of the link. Checks whether its certificate has expired, and adopts the
     /// primary's list of differences.
-    pub(crate) fn note_differences(&mut self, cx: &Context) {
-        if compared::note_expiry(&mut self.values, &cx.config, cx.io.now().wall_ms) {
+    pub(crate) fn adopt_differences(&mut self, cx: &Context) {
+        if compared::mark_if_expired(&mut self.values, &cx.config, cx.io.now().wall_ms) {
             self.settings = compared::render(&self.values);
         }
         if let Some(primary) =

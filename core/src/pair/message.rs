@@ -55,7 +55,7 @@ pub(super) struct LinkMessage {
     /// Why no takeover or switch-over could happen now. Empty: it could.
     pub(super) obstacle: String,
     /// The standby's clock when it sent its message. The primary repeats it in the answer.
-    pub(super) asked_ns: u64,
+    pub(super) requested_ns: u64,
     /// The primary's clock when it sent its message. The standby repeats the last one that it has heard.
     pub(super) answered_ns: Option<u64>,
     /// The version of the list of topics that the sender has.
@@ -128,7 +128,7 @@ impl LinkMessage {
         for ListenerAddress { listener: ListenerId { position, port }, address } in &self.addresses.listeners {
             text += &format!("listener {position} {port} {address}\n");
         }
-        text += &format!("set-aside {}\nasked-ns {}\n", self.set_aside, self.asked_ns);
+        text += &format!("set-aside {}\nasked-ns {}\n", self.set_aside, self.requested_ns);
         text.extend(self.answered_ns.map(|ns| format!("answered-ns {ns}\n")));
         text += &format!("topics-version {}\nfeatures {}\n", self.topics_version, self.features.join(" "));
         text += &format!("stalled-ms {}\ntakeovers {}\n", self.stalled_ms, self.takeovers);
@@ -187,7 +187,7 @@ impl LinkMessage {
                 }),
                 "obstacle" => message.obstacle = value.into(),
                 "set-aside" => message.set_aside = value.parse().ok()?,
-                "asked-ns" => message.asked_ns = value.parse().ok()?,
+                "asked-ns" => message.requested_ns = value.parse().ok()?,
                 "answered-ns" => message.answered_ns = Some(value.parse().ok()?),
                 "topics-version" => message.topics_version = value.parse().ok()?,
                 "features" => message.features = words.map(String::from).collect(),
@@ -263,7 +263,7 @@ mod tests {
             addresses: ClientAddresses { default: "[::1]:7717".into(), listeners: Vec::from([of_host]) },
             set_aside: 1,
             obstacle: "a sentence with spaces".into(),
-            asked_ns: 2,
+            requested_ns: 2,
             answered_ns: Some(11),
             topics_version: 3,
             features: Vec::from(["one".into(), "two".into()]),

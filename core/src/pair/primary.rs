@@ -182,7 +182,7 @@ impl Primary {
         self.link.say(LinkMessage {
             state: if has_started { PeerState::Serving } else { PeerState::Starting },
             obstacle: self.obstacle(cx),
-            asked_ns: standby.asked_ns,
+            requested_ns: standby.requested_ns,
             answered_ns: Some(cx.now().0),
             topics_version,
             stalled_ms: health.stalled_ms,

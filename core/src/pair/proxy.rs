@@ -36,17 +36,17 @@ struct ProxiedRequest {
 }
 
 impl Proxy {
-    /// Starts the new requests in `wanted`, and drops those that it no longer lists. `wanted` has all requests whose
+    /// Starts the new requests in `requested`, and drops those that it no longer lists. `requested` has all requests whose
     /// responses the standby lacks.
-    pub(super) fn take_in(&mut self, mut wanted: Vec<(u128, ForwardedRequest)>) {
-        wanted.truncate(REQUESTS_MAX);
+    pub(super) fn take_in(&mut self, mut requested: Vec<(u128, ForwardedRequest)>) {
+        requested.truncate(REQUESTS_MAX);
         self.requests.retain(|id, running| {
-            let is_wanted = wanted.iter().any(|(other, _)| other == id);
-            let abandoned = running.connection.filter(|_| !is_wanted);
+            let is_requested = requested.iter().any(|(other, _)| other == id);
+            let abandoned = running.connection.filter(|_| !is_requested);
             self.events.extend(abandoned.map(|connection| Event::Disconnected { connection }));
-            is_wanted
+            is_requested
         });
-        for (id, request) in wanted {
+        for (id, request) in requested {
             if self.is_offered && !self.requests.contains_key(&id) {
                 let running = self.begin(request);
                 self.requests.insert(id, running);

@@ -47,14 +47,14 @@ pub(super) enum SurveyResult {
     Refused(String),
 }
 
-pub(super) fn store_of(given: &ConfiguredPlaces) -> CopyId {
-    CopyId(given.directories.len() as u32)
+pub(super) fn store_of(configured: &ConfiguredPlaces) -> CopyId {
+    CopyId(configured.directories.len() as u32)
 }
 
 /// The directories that can be read, each with the content of its `copies.toml`.
-async fn directories(io: &Io, given: &ConfiguredPlaces) -> Vec<(CopyId, Option<Membership>)> {
+async fn directories(io: &Io, configured: &ConfiguredPlaces) -> Vec<(CopyId, Option<Membership>)> {
     let mut found = Vec::new();
-    for (copy, directory) in (0..).map(CopyId).zip(&given.directories) {
+    for (copy, directory) in (0..).map(CopyId).zip(&configured.directories) {
         if directory.unusable.is_none()
             && let Ok(membership) = look_at_directory(io, copy, &directory.name).await
         {
@@ -65,8 +65,8 @@ async fn directories(io: &Io, given: &ConfiguredPlaces) -> Vec<(CopyId, Option<M
 }
 
 /// The id of the messages in the directories. `None`: there are none.
-pub(super) async fn own_set(io: &Io, given: &ConfiguredPlaces) -> Option<LogId> {
-    let found = directories(io, given).await.into_iter().filter_map(|(_, membership)| membership);
+pub(super) async fn own_set(io: &Io, configured: &ConfiguredPlaces) -> Option<LogId> {
+    let found = directories(io, configured).await.into_iter().filter_map(|(_, membership)| membership);
     found.filter(Membership::has_messages).max_by_key(|membership| membership.run).map(|membership| membership.set)
 }
 
@@ -78,15 +78,15 @@ pub(super) async fn old_primary(io: &Io) -> Option<LinkTarget> {
 }
 
 /// Fails with [`IoErrorKind::Superseded`] if the store has passed to other directories meanwhile.
-pub(super) async fn survey(io: &Io, given: &ConfiguredPlaces, succession: &Succession) -> IoResult<SurveyResult> {
-    let store = io.on_copy(store_of(given));
-    let found = directories(io, given).await;
+pub(super) async fn survey(io: &Io, configured: &ConfiguredPlaces, succession: &Succession) -> IoResult<SurveyResult> {
+    let store = io.on_copy(store_of(configured));
+    let found = directories(io, configured).await;
     let with_messages = found.iter().filter_map(|(copy, it)| Some((*copy, it.filter(Membership::has_messages)?)));
     let with_messages: Vec<(CopyId, Membership)> = with_messages.collect();
     // Without the directory of `--data`, this machine could neither mirror the store nor set messages aside.
     let lacks_home = found.first().is_none_or(|(copy, _)| *copy != HOME);
     if lacks_home && with_messages.is_empty() {
-        return Ok(refuse_home(io, given).await);
+        return Ok(refuse_home(io, configured).await);
     }
     let there = match membership::read_file(&store, layout::COPIES).await {
         Ok(there) => there,
@@ -106,7 +106,7 @@ pub(super) async fn survey(io: &Io, given: &ConfiguredPlaces, succession: &Succe
         });
     };
     let mut alive = PairHeartbeat::parse(&store::read_text(&store, layout::ALIVE).await?.unwrap_or_default());
-    let is_whole_machine = found.len() == given.directories.len();
+    let is_whole_machine = found.len() == configured.directories.len();
     let newest = with_messages.iter().max_by_key(|(_, it)| (it.run, it.first)).copied();
     let (mut own_set, mut is_old_image, mut is_put_back) = (there.set, false, false);
     match newest {
@@ -125,9 +125,9 @@ pub(super) async fn survey(io: &Io, given: &ConfiguredPlaces, succession: &Succe
     let is_own = |(_, it): &(CopyId, Membership)| it.set == own_set && !is_old_image;
     let (own, superseded): (Vec<_>, Vec<_>) = with_messages.into_iter().partition(is_own);
     if lacks_home && !superseded.is_empty() {
-        return Ok(refuse_home(io, given).await);
+        return Ok(refuse_home(io, configured).await);
     }
-    let all_taken = find_taken(io, given, there.set, &superseded).await?;
+    let all_taken = find_taken(io, configured, there.set, &superseded).await?;
     // Each read has seen the store at a different moment. A takeover or a restore of the store can have come between
     // them.
     if newest.is_some() && store::look(&store).await?.is_none_or(|now| now.set != there.set) {
@@ -139,7 +139,7 @@ pub(super) async fn survey(io: &Io, given: &ConfiguredPlaces, succession: &Succe
         Err(_) if there.run == 0 && superseded.iter().any(|(_, it)| it.stored > 0) => {
             return Ok(SurveyResult::Yielded(PairHeartbeat::at(HeartbeatStage::TakingOver)));
         }
-        Err(sentence) => return Ok(SurveyResult::Refused(sentence)),
+        Err(message) => return Ok(SurveyResult::Refused(message)),
     }
     if own.is_empty() && there.run > 0 && succession.known().mirrored_set != Some(there.set) {
         old_mirror::set_aside_if_foreign(&io.on_copy(HOME), &store, succession, there.set).await?;
@@ -164,8 +164,8 @@ pub(super) async fn survey(io: &Io, given: &ConfiguredPlaces, succession: &Succe
     })
 }
 
-async fn refuse_home(io: &Io, given: &ConfiguredPlaces) -> SurveyResult {
-    let home = &given.directories[HOME.0 as usize];
+async fn refuse_home(io: &Io, configured: &ConfiguredPlaces) -> SurveyResult {
+    let home = &configured.directories[HOME.0 as usize];
     let reason = match &home.unusable {
         Some(reason) => reason.clone(),
         None => look_at_directory(io, HOME, &home.name).await.err().unwrap_or("it has failed once".into()),
@@ -177,14 +177,15 @@ async fn refuse_home(io: &Io, given: &ConfiguredPlaces) -> SurveyResult {
 /// store does not descend from a directory, or that has an unfinished repair or a later format.
 async fn find_taken(
     io: &Io,
-    given: &ConfiguredPlaces,
+    configured: &ConfiguredPlaces,
     set_in_store: LogId,
     superseded: &[(CopyId, Membership)],
 ) -> IoResult<Result<Vec<StoreAtTakeover>, String>> {
-    let (store, name) = (io.on_copy(store_of(given)), &given.store.as_ref().expect("a pair has a store").name);
+    let (store, name) =
+        (io.on_copy(store_of(configured)), &configured.store.as_ref().expect("a pair has a store").name);
     let mut all_taken = Vec::new();
     for (copy, own) in superseded {
-        let directory = &given.directories[copy.0 as usize].name;
+        let directory = &configured.directories[copy.0 as usize].name;
         let history = history::read(&store).await?;
         let from = io.on_copy(*copy);
         let mut has_all_answered = false;
@@ -253,11 +254,11 @@ pub(super) struct MirrorResult {
 /// id `set`.
 pub(super) async fn mirror(
     io: &Io,
-    given: &ConfiguredPlaces,
+    configured: &ConfiguredPlaces,
     succession: &Succession,
     set: LogId,
 ) -> Result<MirrorResult, ResyncError> {
-    let (home, mut found) = (io.on_copy(HOME), directories(io, given).await);
+    let (home, mut found) = (io.on_copy(HOME), directories(io, configured).await);
     // The survey skips a directory that it can't read, so such a directory may still have its messages.
     if found.first().is_none_or(|(copy, _)| *copy != HOME)
         || found.iter().any(|(_, it)| it.is_some_and(|it| it.has_messages()))
@@ -272,7 +273,7 @@ pub(super) async fn mirror(
     for (copy, _) in found.drain(1..).filter(|(_, it)| it.is_some()) {
         files::remove_tree(&io.on_copy(copy), layout::TOPICS).await.map_err(ResyncError::Destination)?;
     }
-    let followed = succession.follow(&io.on_copy(store_of(given)), &home, set).await?;
+    let followed = succession.follow(&io.on_copy(store_of(configured)), &home, set).await?;
     let mut settings = Vec::new();
     for path in followed.changed.into_iter().filter(|path| *path == layout::log_toml(layout::parent(path))) {
         let file = read_whole(&home, &layout::in_copy(layout::TOPICS_NEW, &path)).await;

@@ -39,7 +39,7 @@ pub(super) enum TakeoverReason {
 }
 
 impl TakeoverReason {
-    pub(super) fn sentence(self) -> &'static str {
+    pub(super) fn description(self) -> &'static str {
         match self {
             TakeoverReason::Ordered => "the signal USR1 has come",
             TakeoverReason::Released => "the primary has handed over",
@@ -130,18 +130,20 @@ impl FailureDetector {
         self.writable_at_ms.is_some_and(|at_ms| self.silent_ms >= at_ms.max(STORE_ALONE_MS) + AFTER_PROBE_MS)
     }
 
-    /// Records the result of a poll of the store that began at `asked`. `last_write` is `None` if the poll has failed.
-    pub(super) fn polled(&mut self, asked: Instant, now: Instant, last_write: Option<Option<String>>) {
+    /// Records the result of a poll of the store that began at `requested_at`. `last_write` is `None` if the poll has failed.
+    pub(super) fn polled(&mut self, requested_at: Instant, now: Instant, last_write: Option<Option<String>>) {
         self.has_poll_failed = last_write.is_none();
         let Some(last_write) = last_write else {
             (self.seen, self.silent_ms, self.writable_at_ms, self.had_outage) = (None, 0, None, true);
             return;
         };
-        let is_slow = now.ms_since(asked) > SLOW_POLL_MS;
+        let is_slow = now.ms_since(requested_at) > SLOW_POLL_MS;
         self.had_outage |= is_slow;
         self.has_takeover_failed &= self.last_write().is_none_or(|before| *before == last_write);
         match &self.seen {
-            Some((before, since)) if *before == last_write && !is_slow => self.silent_ms = asked.ms_since(*since),
+            Some((before, since)) if *before == last_write && !is_slow => {
+                self.silent_ms = requested_at.ms_since(*since)
+            }
             _ => (self.seen, self.silent_ms, self.writable_at_ms) = (Some((last_write, now)), 0, None),
         }
     }

@@ -74,7 +74,7 @@ impl Partition {
                 Ok(true)
             }
             Admission::Wait => Ok(false),
-            Admission::OverTotal(over) => Err(over.refusal()),
+            Admission::OverTotal(over) => Err(over.error()),
             Admission::Refused(error) => Err(error),
         }
     }
@@ -121,7 +121,7 @@ impl Partition {
         }
         let (bytes_max, whole_frame_bytes_max) =
             if Slice::is_for_one_batch(bytes_max) { (0, reply_bytes_max) } else { (bytes_max.min(reply_bytes_max), 0) };
-        let wanted = ReadRequest {
+        let request = ReadRequest {
             next: offset.0,
             limit: limit.0,
             messages_max: u64::MAX,
@@ -145,7 +145,7 @@ impl Partition {
             if !rules.is_uncompressed {
                 options.takes_compressed = Some(&takes);
             }
-            let mut delivered = caller.read(&io, &log, wanted, options).await;
+            let mut delivered = caller.read(&io, &log, request, options).await;
             hint.set(delivered.hint);
             // The client would take a gap at the start for one that compaction has left.
             if offset < log.start() && log.skip_hidden(offset) < log.start() {
@@ -155,7 +155,7 @@ impl Partition {
                 delivered.messages.hide_those_for_one_queue();
             }
             let mut highest = last_gap.get();
-            delivered.messages.gaps().for_each(|gap| highest.note(gap));
+            delivered.messages.gaps().for_each(|gap| highest.add_gap(gap));
             last_gap.set(highest);
             slice.messages = delivered.messages;
             slice.next = delivered.next;
@@ -218,8 +218,9 @@ impl Partition {
         };
         let (log, times, caller) = (self.log().clone(), self.reads.sent_times.clone(), op.caller.clone());
         self.reads.answer_with(cx, &self.topic, op, move |io| async move {
-            let is_wanted = || caller.is_connected();
-            let search = sent::TimeSearch { io, log: log.clone(), times, limit: visible.0, is_wanted: &is_wanted };
+            let is_requested = || caller.is_connected();
+            let search =
+                sent::TimeSearch { io, log: log.clone(), times, limit: visible.0, is_requested: &is_requested };
             let found = search.find(time_ms).await?;
             Ok(Reply::Located(FoundOffset {
                 offset: found.map(|it| it.0),

@@ -9,7 +9,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::frame::log_number;
-use crate::format::group_commit::{CommitValue, SHOWN_PREFIX, shown_name};
+use crate::format::group_commit::{CommitValue, RENDERED_PREFIX, rendered_name};
 use crate::format::names;
 use crate::log::LogHandle;
 use crate::log::count::LastGap;
@@ -87,7 +87,7 @@ impl Commits {
 
     fn status_of(&self, group: &str, position: Offset, lag: u64) -> GroupStatus {
         let held = self.held.contains(group);
-        GroupStatus { group: shown_name(group), committed: position.0, lag, held, paused: false }
+        GroupStatus { group: rendered_name(group), committed: position.0, lag, held, paused: false }
     }
 }
 
@@ -134,7 +134,7 @@ impl Partition {
     /// Fails for the name under which a group of Kafka's is listed. A request for it would seem to succeed, on a new group.
     pub(super) fn check_not_of_kafka(&self, folder: &str) -> Result<(), RequestError> {
         let is_of_topic = |group: &str| self.topic_groups().borrow().contains(group);
-        if !names::unescape(folder).strip_prefix(SHOWN_PREFIX).is_some_and(is_of_topic) {
+        if !names::unescape(folder).strip_prefix(RENDERED_PREFIX).is_some_and(is_of_topic) {
             return Ok(());
         }
         let message = format!(

@@ -26,7 +26,7 @@ impl Partition {
         if log.has_waiters(Level::Written) {
             self.progress(cx, key, LogProgress { moved: Some(Level::Written), ..LogProgress::default() });
         }
-        self.progress(cx, key, LogProgress { moved: Some(Level::Durable), ..LogProgress::ROOM });
+        self.progress(cx, key, LogProgress { moved: Some(Level::Durable), ..LogProgress::FREE_SPACE });
     }
 
     /// The record with this offset has made an acknowledgement durable.
@@ -96,7 +96,7 @@ impl Partition {
     }
 
     /// A record has an acknowledgement that was checked.
-    pub(crate) fn promise(&mut self, ack: &Ack) {
-        self.groups.promise(ack);
+    pub(crate) fn begin_shared_ack(&mut self, ack: &Ack) {
+        self.groups.begin_shared_ack(ack);
     }
 }

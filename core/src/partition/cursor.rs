@@ -107,7 +107,7 @@ pub(super) struct OrderedGroup {
     /// The file has to catch up with this offset.
     due: Option<Offset>,
     /// How many ACKs wait for the commit log, and the highest offset among them.
-    promised: (u32, Offset),
+    shared_acks: (u32, Offset),
     /// Its records in the commit log are below this offset.
     records_end: Offset,
     pub(super) last_gap: LastGap,
@@ -143,8 +143,8 @@ impl OrderedGroup {
 
     /// Whether a FETCH has to wait for its file. On a full disk only the first does, because consuming goes on (P11).
     pub(super) fn awaits_file(&self) -> bool {
-        let has_found_no_room = self.needs_file && self.is_settled();
-        !self.has_file() && !has_found_no_room
+        let has_found_no_space = self.needs_file && self.is_settled();
+        !self.has_file() && !has_found_no_space
     }
 
     /// Whether only the commit log has its offset.
@@ -174,28 +174,29 @@ impl OrderedGroup {
     pub(super) fn acknowledged(&self) -> Offset {
         let acks =
             self.running.iter().chain(&self.wished).filter(|replacement| replacement.purpose == ReplacementReason::Ack);
-        acks.map(|ack| ack.offset).fold(self.committed.max(self.promised.1), Offset::max)
+        acks.map(|ack| ack.offset).fold(self.committed.max(self.shared_acks.1), Offset::max)
     }
 
     /// An ACK begins to wait for the commit log.
-    pub(super) fn promise(&mut self, offset: Offset) {
-        self.promised = (self.promised.0 + 1, self.promised.1.max(offset));
+    pub(super) fn begin_shared_ack(&mut self, offset: Offset) {
+        self.shared_acks = (self.shared_acks.0 + 1, self.shared_acks.1.max(offset));
     }
 
-    fn end_promise(&mut self) {
-        self.promised = if self.promised.0 == 1 { (0, Offset(0)) } else { (self.promised.0 - 1, self.promised.1) };
+    fn end_shared_ack(&mut self) {
+        self.shared_acks =
+            if self.shared_acks.0 == 1 { (0, Offset(0)) } else { (self.shared_acks.0 - 1, self.shared_acks.1) };
     }
 
     /// The record with this offset has made such an ACK durable.
     pub(super) fn recorded(&mut self, offset: Offset, record: Offset) {
-        self.end_promise();
+        self.end_shared_ack();
         self.records_end = record + 1;
         self.advance(offset);
     }
 
     /// Such an ACK needs a replacement after all. It came before any SEEK that waits.
     pub(super) fn wish_instead(&mut self, offset: Offset, waiters: Vec<CommitRequester>) {
-        self.end_promise();
+        self.end_shared_ack();
         match self.wished.front_mut().filter(|first| first.purpose == ReplacementReason::Ack) {
             Some(first) => {
                 first.offset = first.offset.max(offset);
@@ -218,7 +219,7 @@ impl OrderedGroup {
 
     /// Whether no replacement is waiting or in progress.
     pub(super) fn is_settled(&self) -> bool {
-        self.running.is_none() && self.wished.is_empty() && self.promised.0 == 0 && self.due.is_none()
+        self.running.is_none() && self.wished.is_empty() && self.shared_acks.0 == 0 && self.due.is_none()
     }
 
     /// The lowest offset that the group may need: the committed one, or the target of a SEEK that is not answered yet.
@@ -312,7 +313,7 @@ impl OrderedGroup {
         if self.running.is_some() {
             return None;
         }
-        let may_move_back = self.promised.0 == 0 && !self.needs_checkpoint(sharing);
+        let may_move_back = self.shared_acks.0 == 0 && !self.needs_checkpoint(sharing);
         let mut next = match self.due {
             Some(_) => OffsetFileReplacement {
                 offset: self.committed,

@@ -85,7 +85,7 @@ impl Partitions {
             cx.io.spend(meter::TOPIC);
             let deleted = &partition.toml().deleted_queues;
             if deleted.names.contains(folder) || partition.queues.is_being_deleted(folder) {
-                return Err(refusal(partition, queue, "it was deleted; stop its workers"));
+                return Err(first_use_error(partition, queue, "it was deleted; stop its workers"));
             }
             deleted_had_finished |= deleted.had_finished_jobs;
         }
@@ -97,12 +97,12 @@ impl Partitions {
                 if other.may_have_finished(&partition.topic, begins) {
                     let other = names::unescape(other.name());
                     let reason = format!("it would run jobs again that {other} has finished; correct the name");
-                    return Err(refusal(partition, queue, &reason));
+                    return Err(first_use_error(partition, queue, &reason));
                 }
             }
             if deleted_had_finished && begins < partition.log().decided_end() {
                 let reason = "it could run jobs again that a deleted queue has finished; correct the name";
-                return Err(refusal(partition, queue, reason));
+                return Err(first_use_error(partition, queue, reason));
             }
         }
         Ok(())
@@ -116,7 +116,7 @@ impl Partition {
     }
 }
 
-fn refusal(partition: &Partition, queue: &str, reason: &str) -> RequestError {
+fn first_use_error(partition: &Partition, queue: &str, reason: &str) -> RequestError {
     let (topic, queue) = (names::unescape(partition.topic_name()), names::unescape(queue));
     let message = format!(
         "topic {topic} has no work queue {queue}, and a worker does not create it, because {reason}, or create it \

@@ -35,7 +35,7 @@ pub(super) struct Groups {
     /// Those that named consumers hold, or have held until recently. While there are any, [`Timer::Holds`] is set.
     held_by_name: OrderedSet<String>,
     /// Commits that have found no room, and wait for space that the broker is about to free.
-    awaiting_room: Vec<WriteAttempt>,
+    awaiting_space: Vec<WriteAttempt>,
     /// Those whose files have to catch up with the commit log.
     due: OrderedSet<String>,
     tasks: Tasks<GroupTaskResult>,
@@ -76,7 +76,7 @@ impl Groups {
                 .map(|(name, offset)| (name, OrderedGroup::recovered(Offset(offset))))
                 .collect(),
             held_by_name: OrderedSet::new(),
-            awaiting_room: Vec::new(),
+            awaiting_space: Vec::new(),
             due: OrderedSet::new(),
             tasks: Tasks::new(TaskOwner::Log(topic.log.key())),
         }
@@ -163,7 +163,7 @@ impl Groups {
             }
             Some(GroupTaskResult::Search { op, group, found }) => self.searched(cx, topic, &op, &group, found),
             Some(GroupTaskResult::Commit(attempt, Err(StorageError::Full(error)))) => {
-                self.found_no_room(cx, topic, attempt, error)
+                self.found_no_space(cx, topic, attempt, error)
             }
             Some(GroupTaskResult::Commit(attempt, result)) => self.committed(cx, topic, &attempt.commit.group, result),
         }
@@ -181,7 +181,7 @@ impl Groups {
         fetch: FetchRequest,
     ) -> HandlerResult {
         self.hold(cx, topic, &op.caller, name)?;
-        self.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
+        self.mark_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
         let limit = if topic.is_paused(name) { Offset(0) } else { topic.visible(cx)? };
         // Otherwise a restart would forget the group, and `retain-consumed` would not wait for it (P12). In other
         // topics a group that only looks ends with its holder, and does not use up `--max-groups`.
@@ -207,11 +207,11 @@ impl Groups {
             ));
         }
         let reply_bytes = cx.reply_bytes_max();
-        let wanted =
+        let request =
             ReadRequest { next: next.0, limit: limit.0, messages_max: fetch.max, bytes_max: reply_bytes, hint };
         let (log, op, group) = (topic.log.clone(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            let delivered = op.caller.read(&io, &log, wanted, read::ReadOptions::default()).await;
+            let delivered = op.caller.read(&io, &log, request, read::ReadOptions::default()).await;
             GroupTaskResult::Fetch { op, group, fetch, delivered }
         });
         Ok(HandlerOutcome::Blocking { reply_bytes })
@@ -235,10 +235,10 @@ impl Groups {
         }
         for gap in messages.gaps() {
             if let Some(group) = self.by_name.get_mut(name) {
-                group.last_gap.note(gap);
+                group.last_gap.add_gap(gap);
             }
         }
-        if let Some(holder) = self.note_active(cx, &op.caller, name) {
+        if let Some(holder) = self.mark_active(cx, &op.caller, name) {
             holder.advance(Offset(next), hint);
         }
         if let Some(damage) = &damage {
@@ -262,7 +262,7 @@ impl Groups {
 
     /// A caller has used a group. Only that keeps the group: a consumer that hangs may still answer a PING. Returns its
     /// state, if it is the holder.
-    pub(super) fn note_active(&mut self, cx: &Context, caller: &Caller, name: &str) -> Option<&mut GroupHolder> {
+    pub(super) fn mark_active(&mut self, cx: &Context, caller: &Caller, name: &str) -> Option<&mut GroupHolder> {
         let holder = self.by_name.get_mut(name)?.holder_mut(&caller.consumer())?;
         (holder.active, holder.caller) = (cx.now(), caller.clone());
         Some(holder)
@@ -359,7 +359,7 @@ impl Groups {
         offset: Offset,
         level: Option<Level>,
     ) -> HandlerResult {
-        let delivered = self.note_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
+        let delivered = self.mark_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
         let committed = self.by_name.get(name).map_or(Offset(0), OrderedGroup::committed);
         if offset < committed {
             cx.answer_at(level, ReplyAt::acked(op.id, committed));
@@ -372,7 +372,7 @@ impl Groups {
         let (group, requester) = (&self.by_name[name], CommitRequester { operation: op.id, level });
         if topic.log.storage().sharing.is_open() && group.has_file() && !group.is_moving_back() {
             let ack = Ack { partition: topic.id(), group: name.into(), offset: offset + 1, requester: Some(requester) };
-            self.promise(&ack);
+            self.begin_shared_ack(&ack);
             topic.log.storage().sharing.push_ack(ack);
             topic.log.storage().sharing.expect(&mut op.caller.usage().batch);
         } else {
@@ -477,7 +477,7 @@ impl Groups {
         name: &str,
         (offset, earlier): (Offset, Offset),
     ) -> Result<Result<Ack, WakeCondition>, RequestError> {
-        let delivered = self.note_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
+        let delivered = self.mark_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
         let acknowledged = self.by_name.get(name).map_or(Offset(0), OrderedGroup::acknowledged);
         if offset < acknowledged.max(earlier) {
             let message = format!("offset {offset} is acknowledged in group {name} already; FETCH what comes next");
@@ -494,8 +494,8 @@ impl Groups {
         Ok(Err(WakeCondition::Group(topic.id())))
     }
 
-    pub(super) fn promise(&mut self, ack: &Ack) {
-        self.by_name.get_mut(&ack.group).expect("it was just checked").promise(ack.offset);
+    pub(super) fn begin_shared_ack(&mut self, ack: &Ack) {
+        self.by_name.get_mut(&ack.group).expect("it was just checked").begin_shared_ack(ack.offset);
     }
 
     /// The record with this offset has made an ACK durable.
@@ -541,7 +541,7 @@ impl Groups {
             let group = self.by_name.get_mut(&name).expect("it was just seen");
             while !has_freed && group.needs_checkpoint(&topic.log.storage().sharing) {
                 for waiter in group.give_up_next().waiters {
-                    cx.outbox.refuse(waiter.operation, no_room(&name, group.committed()));
+                    cx.outbox.refuse(waiter.operation, no_space(&name, group.committed()));
                 }
             }
             self.begin_commit(cx, topic, &name);
@@ -550,8 +550,8 @@ impl Groups {
         cx.recount_soon(topic.id());
     }
 
-    fn names_if(&self, is_wanted: fn(&OrderedGroup) -> bool) -> Vec<String> {
-        self.by_name.iter().filter(|(_, group)| is_wanted(group)).map(|(name, _)| name.clone()).collect()
+    fn names_if(&self, is_requested: fn(&OrderedGroup) -> bool) -> Vec<String> {
+        self.by_name.iter().filter(|(_, group)| is_requested(group)).map(|(name, _)| name.clone()).collect()
     }
 
     // ---- the offset files ----
@@ -589,17 +589,17 @@ impl Groups {
     }
 
     /// A commit is refused only if the broker has no space left to give it (P11).
-    fn found_no_room(&mut self, cx: &mut Context, topic: &mut PartitionState, attempt: WriteAttempt, error: IoError) {
+    fn found_no_space(&mut self, cx: &mut Context, topic: &mut PartitionState, attempt: WriteAttempt, error: IoError) {
         let name = &attempt.commit.group;
         self.by_name.get_mut(name).expect("it is being stored").has_placeholder = attempt.commit.has_placeholder;
         let may_retry = attempt.number < ATTEMPTS_MAX;
         if may_retry
             && (attempt.releases != topic.log.storage().disk.releases() || topic.log.storage().disk.is_releasing())
         {
-            self.awaiting_room.push(attempt);
+            self.awaiting_space.push(attempt);
             self.retry_commits(cx, topic);
         } else if may_retry && topic.log.storage().disk.can_release(&error) && cx.is_serving() {
-            self.awaiting_room.push(attempt);
+            self.awaiting_space.push(attempt);
             cx.notify(Notice::DiskFull(error, None));
         } else {
             self.committed(cx, topic, name, Err(StorageError::Full(error)));
@@ -609,7 +609,7 @@ impl Groups {
     /// Repeats the commits that have found no room, unless space is still being freed.
     pub(super) fn retry_commits(&mut self, cx: &mut Context, topic: &PartitionState) {
         if !topic.log.storage().disk.is_releasing() {
-            for WriteAttempt { commit, number, .. } in mem::take(&mut self.awaiting_room) {
+            for WriteAttempt { commit, number, .. } in mem::take(&mut self.awaiting_space) {
                 self.write(cx, topic, commit, number + 1);
             }
         }
@@ -652,7 +652,7 @@ impl Groups {
         topic.log.check_retention(cx);
         for CommitRequester { operation, level } in done.waiters {
             match done.purpose {
-                _ if full.is_some() => cx.outbox.refuse(operation, no_room(name, committed)),
+                _ if full.is_some() => cx.outbox.refuse(operation, no_space(name, committed)),
                 ReplacementReason::Ack | ReplacementReason::CatchUp => {
                     cx.answer_at(level, ReplyAt::acked(operation, committed))
                 }
@@ -679,7 +679,7 @@ fn not_delivered(op: &Operation, name: &str, offset: Offset, committed: Offset) 
     RequestError::new(Code::NotDelivered, message)
 }
 
-fn no_room(name: &str, committed: Offset) -> RequestError {
+fn no_space(name: &str, committed: Offset) -> RequestError {
     let message = format!("no room to store the offset of group {name}; it stays at {committed}; try again");
     RequestError::new(Code::DiskFull, message)
 }

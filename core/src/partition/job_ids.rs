@@ -78,7 +78,7 @@ impl Partitions {
             let partition = self.get_mut(other).expect("it is in the topic");
             partition.free_cancelled_ids();
             if let Some(cancellation) = partition.unforced_cancellation(id) {
-                return Ok(Some(WakeCondition::Room(cancellation.journal)));
+                return Ok(Some(WakeCondition::FreeSpace(cancellation.journal)));
             }
             partition.expire_id(id);
             let Some(first) = partition.log().known(publish) else { continue };

@@ -315,7 +315,7 @@ impl Partition {
 
     /// A FETCH has waited in vain. That counts as a use of the group.
     pub(crate) fn fetch_ended(&mut self, cx: &Context, caller: &Caller, group: &str) {
-        self.groups.note_active(cx, caller, group);
+        self.groups.mark_active(cx, caller, group);
     }
 
     /// After [`Notice::DeadLetter`]: the message is durable in the dead-letter topic.
@@ -412,9 +412,9 @@ impl Partition {
         if cx.has_ended() || !key.is_of_topic() {
             return;
         }
-        if progress.has_room {
-            cx.notify(Notice::Room);
-            self.topic.wake(cx, &WakeCondition::Room(key));
+        if progress.has_free_space {
+            cx.notify(Notice::FreeSpace);
+            self.topic.wake(cx, &WakeCondition::FreeSpace(key));
         }
         if progress.has_anchored {
             self.queues.each_named(|queue| queue.start_moved(cx, &self.topic));
@@ -586,7 +586,7 @@ impl Partition {
     /// Its topic has lost its name. Operations that wait here run again, and get an error.
     pub(crate) fn retire(&mut self, cx: &mut Context) {
         self.log().retire(cx);
-        self.topic.wake(cx, &WakeCondition::Room(self.topic.log.key()));
+        self.topic.wake(cx, &WakeCondition::FreeSpace(self.topic.log.key()));
         self.topic.wake(cx, &WakeCondition::Replicated(self.topic.id()));
         self.topic.wake(cx, &WakeCondition::Visible(self.topic.id()));
         self.wake_fetches(cx);

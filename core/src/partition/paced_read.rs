@@ -18,30 +18,30 @@ impl Caller {
         &self,
         io: &Io,
         log: &LogHandle,
-        wanted: ReadRequest,
+        request: ReadRequest,
         options: ReadOptions<'_>,
     ) -> ReadResult {
         let bytes = {
-            let delivered = read::deliver_with(io.clone(), log.clone(), wanted.clone(), options).await;
-            if delivered.bytes.saturating_sub(wanted.bytes_max) <= EXCESS_BYTES_MAX || has_room(log, delivered.bytes) {
+            let delivered = read::deliver_with(io.clone(), log.clone(), request.clone(), options).await;
+            if delivered.bytes.saturating_sub(request.bytes_max) <= EXCESS_BYTES_MAX || has_room(log, delivered.bytes) {
                 return delivered;
             }
             // A task that waits must not hold what it has read.
             delivered.bytes
         };
-        Box::pin(self.read_in_turn(io, log, wanted, options, bytes)).await
+        Box::pin(self.read_in_turn(io, log, request, options, bytes)).await
     }
 
     async fn read_in_turn(
         &self,
         io: &Io,
         log: &LogHandle,
-        wanted: ReadRequest,
+        request: ReadRequest,
         options: ReadOptions<'_>,
         bytes: u64,
     ) -> ReadResult {
         let memory = log.memory_budget();
-        self.set_unused_bytes(wanted.bytes_max.max(options.whole_frame_bytes_max));
+        self.set_unused_bytes(request.bytes_max.max(options.whole_frame_bytes_max));
         memory.permits().recount(self.connection());
         let id = io.park();
         let _permit =
@@ -51,7 +51,7 @@ impl Caller {
         // Other reads must not take the room meanwhile.
         let mut room = memory.part(MemoryCategory::Clients);
         room.set((2 * bytes).min(memory.left(MemoryCategory::Clients) / 2));
-        let delivered = read::deliver_with(io.clone(), log.clone(), wanted, options).await;
+        let delivered = read::deliver_with(io.clone(), log.clone(), request, options).await;
         self.set_unused_bytes(0);
         delivered
     }

@@ -116,8 +116,8 @@ impl Partitions {
 /// Compaction works within a partition, so a value would not replace that of another priority.
 pub(crate) fn check_not_compacted(name: &str, settings: &Settings) -> Result<(), RequestError> {
     if settings.get(Setting::Priorities) > Some(0) && settings.get(Setting::Compact) > Some(0) {
-        let sentence = format!("topic {name} can't have both priorities and compaction; nothing was changed");
-        return Err(RequestError::new(Code::BadRequest, sentence));
+        let message = format!("topic {name} can't have both priorities and compaction; nothing was changed");
+        return Err(RequestError::new(Code::BadRequest, message));
     }
     Ok(())
 }

@@ -76,7 +76,7 @@ impl Partition {
                 cx.outbox.push(op.id, Output::Duplicate);
                 (Offset(first.offset), publish.batch().map(|_| first.count))
             }
-            Admission::Wait => return Ok(HandlerOutcome::wait([WakeCondition::Room(log.key())])),
+            Admission::Wait => return Ok(HandlerOutcome::wait([WakeCondition::FreeSpace(log.key())])),
             Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
             Admission::Refused(error) => return Err(NotPublished::Refused(error)),
         };
@@ -96,7 +96,7 @@ impl Partition {
             cx.statistics.acknowledged(level, cx.now().ns_since(op.received));
             cx.outbox.push(op.id, Output::Published { offset, level, batch });
         } else {
-            log.wait(awaited, offset, op.id, PendingReply::Published { batch, since: op.received, asked: level });
+            log.wait(awaited, offset, op.id, PendingReply::Published { batch, since: op.received, requested: level });
         }
         Ok(HandlerOutcome::Pending)
     }
@@ -114,16 +114,16 @@ impl Partition {
         if serial.is_some_and(|serial| self.repeats_ended_transaction(batch, serial)) {
             return Err(KafkaError::SequenceOfEndedTransaction.into());
         }
-        if let Some(refusal) = self.log().out_of_order(batch) {
-            return Err(refusal.into());
+        if let Some(error) = self.log().out_of_order(batch) {
+            return Err(error.into());
         }
         if serial.is_none() && self.interrupts_transaction(batch) {
             return Err(KafkaError::InvalidTransactionState.into());
         }
-        if let Some(refusal) = &options.refusal_if_new
+        if let Some(error) = &options.error_if_new
             && self.log().known(batch).is_none()
         {
-            return Err(refusal.clone());
+            return Err(error.clone());
         }
         if options.wants_append_time {
             // A batch that has to wait comes here again, so the last value is that of its frame.
@@ -135,10 +135,10 @@ impl Partition {
             None => self.log().admit(Sender::Patient(op.id.connection), last_batch, batch),
         };
         if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == Kind::RecordBatch as u8) {
-            self.log().note_compressed();
+            self.log().mark_compressed();
         }
         if let Some((producer, _)) = batch.id {
-            self.log().note_kafka_producer(producer);
+            self.log().remember_kafka_producer(producer);
         }
         Ok(admission)
     }

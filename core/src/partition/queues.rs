@@ -292,13 +292,13 @@ impl Queues {
                     names::unescape(&name),
                     names::unescape(topic.full_name())
                 );
-                let refusal = RequestError::new(Code::DiskFull, message);
-                opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal.clone()));
+                let request_error = RequestError::new(Code::DiskFull, message);
+                opener.into_iter().for_each(|open| cx.outbox.refuse(open, request_error.clone()));
                 // A first RESERVE may use the space of the ballast (P11).
                 if topic.log.storage().disk.helps_retry(&error, releases) {
                     return topic.wake(cx, &WakeCondition::Queue(topic.id(), name));
                 }
-                topic.refuse(cx, &WakeCondition::Queue(topic.id(), name), &refusal);
+                topic.refuse(cx, &WakeCondition::Queue(topic.id(), name), &request_error);
             }
             Some(QueueTaskResult::Search { op, name, settings, found: Ok(Offset(offset)) }) => {
                 let (topic, at) = (Some(topic.full_name().into()), SeekTo::Offset(offset));

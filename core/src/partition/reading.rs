@@ -171,8 +171,9 @@ impl Reads {
                 if messages_max == 0 || bytes_max == 0 || damage.is_some() || !reader.caller.is_connected() {
                     break;
                 }
-                let wanted = ReadRequest { next: *next, limit: log.stable().0, messages_max, bytes_max, hint: None };
-                let delivered = reader.caller.read(&io, log, wanted, read::ReadOptions::default()).await;
+                let read_request =
+                    ReadRequest { next: *next, limit: log.stable().0, messages_max, bytes_max, hint: None };
+                let delivered = reader.caller.read(&io, log, read_request, read::ReadOptions::default()).await;
                 if let Some(partition) = partition.filter(|_| !delivered.messages.is_empty()) {
                     parts[index].push_partition(name_of(topic).into(), partition);
                 } else if request.resolved.len() > 1 && !delivered.messages.is_empty() {
@@ -260,8 +261,8 @@ impl Reads {
             let (mut next, mut hint) = (unseen.start, None);
             while next < unseen.end && (listed.len() as u64) < max && caller.is_connected() {
                 let messages_max = max - listed.len() as u64;
-                let wanted = ReadRequest { next, limit: unseen.end, messages_max, bytes_max: reply_bytes, hint };
-                let delivered = read::deliver(io.clone(), log.clone(), wanted).await;
+                let request = ReadRequest { next, limit: unseen.end, messages_max, bytes_max: reply_bytes, hint };
+                let delivered = read::deliver(io.clone(), log.clone(), request).await;
                 delivered.messages.for_each(|item| {
                     if let Item::Message { offset, .. } = item {
                         listed.push(ready(offset));
@@ -288,9 +289,10 @@ impl Reads {
             return result;
         }
         let reply_bytes = cx.reply_bytes_max();
-        let wanted = ReadRequest { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
+        let request =
+            ReadRequest { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
         self.spawn(cx, topic, op, move |io| async move {
-            let first = read::deliver(io.clone(), log.clone(), wanted).await;
+            let first = read::deliver(io.clone(), log.clone(), request).await;
             let last = read::last(io, log, start.0..limit.0, reply_bytes).await;
             first.damage.or(last.damage).map_or(Ok(ReadTaskResult::Ends(first.messages, last.messages)), Err)
         });

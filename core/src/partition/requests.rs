@@ -248,7 +248,7 @@ impl Partition {
     pub(super) fn hold_group(&mut self, cx: &mut Context, op: &Operation, name: &str) -> Result<(), RequestError> {
         self.ensure_group(cx, op, name)?;
         self.groups.hold(cx, &self.topic, &op.caller, name)?;
-        self.groups.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
+        self.groups.mark_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
         Ok(())
     }
 

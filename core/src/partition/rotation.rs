@@ -151,15 +151,15 @@ impl Partitions {
         // Those that have the group come first: a new partition belongs to the consumer that holds the others.
         let (old, new): (Vec<_>, Vec<_>) =
             set.ids().partition(|id| self.get(*id).is_some_and(|it| it.has_group(group)));
-        let (mut holds_any, mut refusal) = (false, None);
+        let (mut holds_any, mut request_error) = (false, None);
         for id in old {
             match self.get_mut(id).expect("it is in the set").hold_group(cx, op, group) {
                 Ok(()) => holds_any = true,
-                Err(error) => refusal = Some(error),
+                Err(error) => request_error = Some(error),
             }
         }
-        if let Some(refusal) = refusal.filter(|_| !holds_any) {
-            return Err(refusal);
+        if let Some(request_error) = request_error.filter(|_| !holds_any) {
+            return Err(request_error);
         }
         for id in new {
             // The FETCH meets the same error when this log has its turn.

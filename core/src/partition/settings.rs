@@ -176,9 +176,9 @@ impl Alterations {
                     self.tasks.spawn(cx, None, |io| store(io, log, toml));
                     return;
                 }
-                Err(refusal) => {
+                Err(error) => {
                     let operation = operation.expect("only clients change configs");
-                    cx.outbox.refuse(operation, refusal);
+                    cx.outbox.refuse(operation, error);
                     self.queue.pop_front();
                 }
             }
@@ -206,7 +206,7 @@ impl Alterations {
                 topic.toml = toml;
                 Ok(())
             }
-            Err(error) => Err(refusal(cx, &format!("topic {name}"), error)?),
+            Err(error) => Err(storage_error(cx, &format!("topic {name}"), error)?),
         };
         if let Alteration::Pause { group, pauses: true } = &alteration {
             let cause = WakeCondition::Queue(topic.id(), group.clone());
@@ -288,13 +288,13 @@ pub(super) async fn store(io: Io, log: LogHandle, toml: TopicToml) -> Result<Top
 
 /// [`store`] has failed for this topic or work queue.
 pub(super) fn not_stored(cx: &mut Context, operation: OperationId, of: &str, error: StorageError) {
-    if let Some(error) = refusal(cx, of, error) {
+    if let Some(error) = storage_error(cx, of, error) {
         cx.outbox.refuse(operation, error);
     }
 }
 
 /// `None`: the broker has halted.
-pub(super) fn refusal(cx: &mut Context, of: &str, error: StorageError) -> Option<RequestError> {
+pub(super) fn storage_error(cx: &mut Context, of: &str, error: StorageError) -> Option<RequestError> {
     match error {
         StorageError::Full(error) => {
             cx.notify(Notice::DiskFull(error, None));

@@ -70,7 +70,7 @@ impl Partitions {
     pub(crate) fn add(&mut self, partition: Partition) {
         let id = partition.id();
         if partition.toml().index() == 0 {
-            self.topics.dead_letter_logs.note(partition.topic.own_name(), true);
+            self.topics.dead_letter_logs.track_topic(partition.topic.own_name(), true);
         }
         // Kafka's groups of `orders.dead` hold retention in each of its logs (P12).
         if let Some((all, _)) = self.topics.place_of_dead_letters(partition.full_name())
@@ -86,18 +86,18 @@ impl Partitions {
     }
 
     pub(crate) fn quarantine(&mut self, topic: String, log_number: Option<u64>, damage: Damage) {
-        self.topics.dead_letter_logs.note(&topic, true);
+        self.topics.dead_letter_logs.track_topic(&topic, true);
         self.quarantined.insert(topic, damage);
         self.absent_logs.insert(log_number);
     }
 
     /// The deletion of the logs with these numbers has begun.
-    pub(crate) fn note_deleting(&mut self, logs: &[u64]) {
+    pub(crate) fn mark_deleting(&mut self, logs: &[u64]) {
         self.absent_logs.extend(logs.iter().copied().map(Some));
     }
 
     /// The deletion of the logs with these numbers is durable.
-    pub(crate) fn note_deleted(&mut self, logs: &[u64]) {
+    pub(crate) fn mark_deleted(&mut self, logs: &[u64]) {
         for log in logs {
             self.absent_logs.remove(&Some(*log));
         }
@@ -121,7 +121,7 @@ impl Partitions {
 
     pub(super) fn unname(&mut self, id: PartitionId) {
         let partition = self.by_id.get(&id).expect("it was added");
-        self.topics.dead_letter_logs.note(partition.topic.own_name(), false);
+        self.topics.dead_letter_logs.track_topic(partition.topic.own_name(), false);
         self.names.remove(partition.name());
     }
 

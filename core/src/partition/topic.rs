@@ -182,7 +182,7 @@ impl PartitionState {
 /// A reader has met a damaged record.
 pub(super) fn report_damage(cx: &mut Context, damage: &RequestError) {
     cx.notify(Notice::Damaged);
-    cx.report("CORRUPT_RECORD", [("reason", FieldValue::Text(damage.sentence.clone()))]);
+    cx.report("CORRUPT_RECORD", [("reason", FieldValue::Text(damage.message.clone()))]);
 }
 
 pub(crate) fn no_topic(name: &str) -> RequestError {

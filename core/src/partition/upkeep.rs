@@ -44,7 +44,7 @@ impl Partition {
         let waited: Vec<LogKey> =
             self.logs().filter(|log| log.probe_ended() || is_open_journal(log)).map(LogHandle::key).collect();
         for key in waited {
-            self.progress(cx, key, LogProgress::ROOM);
+            self.progress(cx, key, LogProgress::FREE_SPACE);
         }
     }
 
@@ -52,7 +52,7 @@ impl Partition {
     pub(crate) fn retry_waiters(&mut self, cx: &mut Context) {
         self.groups.retry_commits(cx, &self.topic);
         for key in self.logs().map(LogHandle::key).collect::<Vec<_>>() {
-            self.progress(cx, key, LogProgress::ROOM);
+            self.progress(cx, key, LogProgress::FREE_SPACE);
         }
     }
 

@@ -5,7 +5,7 @@ use crate::effect::IoError;
 use crate::format::features::FrameFeatures;
 use crate::format::layout;
 use crate::format::topic_file::{self, FileError};
-use crate::io::reading::read_small;
+use crate::io::reading::read_metadata_file;
 use crate::io::{Io, StorageError};
 use crate::log::{ballast, files, history};
 use alloc::format;
@@ -63,7 +63,7 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Forma
         return Err(FormatError(format!("a repair of this directory is not finished: {}", marker.advice)));
     }
     let entries = io.list(layout::DATA).await.map_err(unreadable)?;
-    let format = read_small(io, layout::FORMAT).await.map_err(unreadable)?;
+    let format = read_metadata_file(io, layout::FORMAT).await.map_err(unreadable)?;
     if let Some(bytes) = format {
         return match topic_file::check_data_format(&bytes) {
             Ok(()) => {
@@ -75,7 +75,7 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Forma
                     let has_staged_heal = topic_file::has_staged_heal(&bytes);
                     let features = FrameFeatures::listed_in(&bytes);
                     io.add_features(features);
-                    io.note_format(&bytes);
+                    io.remember_format(&bytes);
                     return Ok(Some(DataDirectory {
                         has_snapshot,
                         has_damaged,
@@ -126,7 +126,7 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Forma
 
 /// Whether a directory may take part in healing: no repair is unfinished in it, and no newer version has written it.
 pub(crate) async fn may_heal(io: &Io) -> bool {
-    let format = read_small(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
+    let format = read_metadata_file(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
     io.add_features(FrameFeatures::listed_in(&format));
     let is_newer = matches!(topic_file::check_data_format(&format), Err(FileError::UnknownFormat(_)));
     !is_newer && RepairMarker::read(io).await == Ok(None)
@@ -170,7 +170,7 @@ pub(crate) async fn write_format(io: &Io, text: String) -> Result<(), StorageErr
 /// copy's it returns false, because every version refuses that.
 pub(crate) async fn list_features(io: &Io) -> Result<bool, StorageError> {
     let _lock = io.lock(layout::FORMAT).await;
-    let read = read_small(io, layout::FORMAT).await;
+    let read = read_metadata_file(io, layout::FORMAT).await;
     let file = match (read, io.known_format()) {
         (Ok(Some(file)), _) if topic_file::check_data_format(&file).is_ok() => file,
         (_, Some(known)) => known,
@@ -199,6 +199,6 @@ pub(crate) async fn adopt_features(io: &Io, listed: FrameFeatures) -> Result<(),
 async fn replace_format(io: &Io, text: String) -> Result<(), StorageError> {
     let file = Bytes::from(topic_file::add_features(text, io.features()));
     files::replace(io, layout::DATA, layout::FORMAT, file.clone()).await?;
-    io.note_format(&file);
+    io.remember_format(&file);
     Ok(())
 }

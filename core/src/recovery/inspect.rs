@@ -45,7 +45,7 @@ use crate::format::topic_file::{FileError, TopicToml};
 use crate::format::transaction_index::TransactionIndex;
 use crate::format::watermark::{self, Watermark, WatermarkSlot};
 use crate::format::{layout, names, offset_file};
-use crate::io::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
+use crate::io::reading::{ReadAhead, list_or_nothing, read_metadata_file, read_whole};
 use crate::io::{Io, side_by_side};
 use crate::log::dedup::{Dedup, Window};
 use crate::log::index::Index;
@@ -290,9 +290,9 @@ impl LogInspection {
 
     /// Its segments from the log start on. Reading ends at the first damage, so later segments may be missing.
     pub fn segments(&self) -> Vec<SegmentInspection> {
-        let shown =
+        let rendered =
             |segment: &FoundSegment| SegmentInspection { base: segment.base, length: segment.length, end: segment.end };
-        self.segments.iter().map(shown).collect()
+        self.segments.iter().map(rendered).collect()
     }
 
     /// Kafka's transactions in it, as far as it was read, including the frames in the commit log.
@@ -308,7 +308,7 @@ impl LogInspection {
     /// Appends these frames to `out`, for a segment with this salt and index that ends at `end`. Returns its new end.
     pub(crate) fn seal_from_commit_log(&self, out: &mut Vec<u8>, salt: Salt, index: &mut Index, mut end: u64) -> u64 {
         for frame in self.frames_in_commit_log() {
-            index.note_frame(end, &frame);
+            index.add_frame(end, &frame);
             frame::seal(out, salt, frame.offset, frame.payload);
             end += frame.size() as u64;
         }
@@ -346,11 +346,11 @@ impl LogInspection {
     }
 
     /// Takes note of a frame. Returns false if it is one of a journal and no operation.
-    fn note(&mut self, frame: &Frame<'_>, window: Window) -> bool {
+    fn track_frame(&mut self, frame: &Frame<'_>, window: Window) -> bool {
         match self.group {
             None if frame.offset < self.stored_below => {}
             None => {
-                self.dedup.note_frame(frame, window);
+                self.dedup.add_frame(frame, window);
                 self.forget_finished_ids();
             }
             Some(_) if frame.kind == Kind::Padding => {}
@@ -366,7 +366,7 @@ impl LogInspection {
     fn redo(&mut self, window: Window) {
         let pending = mem::take(&mut self.pending);
         for frame in pending.behind(self.own_end) {
-            if !self.note(&frame, window) {
+            if !self.track_frame(&frame, window) {
                 break;
             }
             self.end += frame.count;
@@ -555,7 +555,7 @@ impl DirectoryInspection {
 
     /// Why the start must be refused, if it must (P7). If the only problem are topics of a newer format, nothing is
     /// damaged.
-    pub fn refusal(&self) -> Option<HaltKind> {
+    pub fn reason_not_to_start(&self) -> Option<HaltKind> {
         let mut damages = self.corrupt().peekable();
         damages.peek()?;
         let newer = |topic: &LogInspection| topic.damage.as_ref().is_some_and(|damage| damage.reason == UNKNOWN_FORMAT);
@@ -584,11 +584,11 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryInspect
         }
     }
     let at_once = io.scaled(READ_AT_ONCE) as usize;
-    let small =
+    let metadata_files =
         side_by_side(io, at_once, names, |io, name| async move { read_metadata_files(&io, config, &name).await });
-    let mut topics = small.await?;
+    let mut topics = metadata_files.await?;
     choose_what_to_read(&mut topics, config.check_before_ready_bytes);
-    note_windows(&mut topics, config);
+    remember_windows(&mut topics, config);
     let (redo, mut commit_log) = (&RefCell::default(), None);
     if let Some(at) = topics.iter().position(|topic| topic.log.name == layout::COMMIT_LOG) {
         commit_log = Some((at, read_segments(io, config, topics.remove(at), redo).await?));
@@ -657,7 +657,7 @@ struct ListedSegment {
 }
 
 /// Spares each partition to read the settings of its topic again. `topics` are sorted by name.
-fn note_windows(topics: &mut [UnreadLog], config: &Config) {
+fn remember_windows(topics: &mut [UnreadLog], config: &Config) {
     for index in 0..topics.len() {
         let toml_in = |folder: &str| {
             let at = topics.binary_search_by(|topic| topic.log.name.as_str().cmp(folder)).ok()?;
@@ -746,7 +746,7 @@ async fn read_metadata_files_of(io: &Io, mut topic: LogInspection) -> Result<Unr
         }
     }
     let toml = layout::log_toml(&dir);
-    topic.toml = match read_small(io, &toml).await?.map(|bytes| TopicToml::parse(&bytes)) {
+    topic.toml = match read_metadata_file(io, &toml).await?.map(|bytes| TopicToml::parse(&bytes)) {
         Some(Ok(file)) => file,
         Some(Err(FileError::UnknownFormat(_))) => return ended(topic.damaged(UNKNOWN_FORMAT, toml, 0, 0)),
         _ => return ended(topic.damaged("topic-unreadable", toml, 0, 0)),
@@ -786,7 +786,7 @@ async fn read_metadata_files_of(io: &Io, mut topic: LogInspection) -> Result<Unr
             continue;
         };
         // Don't guess an offset: 0 would deliver everything again, and an offset that is too high would lose messages.
-        match read_small(io, &path).await?.as_deref().and_then(offset_file::parse_offset) {
+        match read_metadata_file(io, &path).await?.as_deref().and_then(offset_file::parse_offset) {
             Some(offset) => topic.groups.push((group.into(), offset)),
             None => return ended(topic.damaged("group-unreadable", path, 0, 0)),
         }
@@ -895,7 +895,7 @@ async fn read_segments_of(
     };
     topic.stored_below = producers.below;
     for (id, publish) in producers.publishes {
-        topic.dedup.note(id, publish, window);
+        topic.dedup.remember_publish(id, publish, window);
         topic.forget_finished_ids();
     }
     let first = listed[0].base;
@@ -923,7 +923,7 @@ async fn read_segments_of(
         let mut removed = 0;
         let mut scanned = scan_segment(io, stride, file, length, salt, base, next_base, topic.line, &mut |frame| {
             if topic.group.is_none() && matches!(frame.kind, Kind::RemovedRun | Kind::LostRun) {
-                topic.transactions.note_run(frame.offset + frame.count);
+                topic.transactions.track_run(frame.offset + frame.count);
                 return removed += frame.count;
             }
             if frame.kind.is_batch() {
@@ -931,14 +931,14 @@ async fn read_segments_of(
                 io.add_features(FrameFeatures::of(frame));
                 topic.transactions.add_frame(base, frame);
                 if let Some(gaps) = frame.gaps() {
-                    topic.transactions.note_run(frame.offset + frame.count);
+                    topic.transactions.track_run(frame.offset + frame.count);
                     removed += u64::from(gaps.offsets);
                 }
             }
             let is_read = match is_commit_log {
                 // A checkpoint has freed the records below the start. A SEEK may have followed.
                 true => frame.offset < topic.start || redo.borrow_mut().add(frame).is_some(),
-                false => topic.note(frame, window),
+                false => topic.track_frame(frame, window),
             };
             if !is_read {
                 unreadable.get_or_insert(frame.offset);
@@ -1072,7 +1072,7 @@ async fn scan_segment(
         }
         match scan.step() {
             Step::Frame { position, frame } => {
-                index.note_frame(position, &frame);
+                index.add_frame(position, &frame);
                 visit(&frame);
             }
             Step::Invalid(invalid) => break invalid,

@@ -39,7 +39,7 @@ impl Inspector {
 
 async fn look(io: Io, config: Config) -> Result<DirectoryInspection, String> {
     io.set_threshold_divisor(config.threshold_divisor);
-    let Some(directory) = check_format(&io).await.map_err(|refusal| refusal.to_string())? else {
+    let Some(directory) = check_format(&io).await.map_err(|request_error| request_error.to_string())? else {
         return Ok(DirectoryInspection { never_started: true, ..DirectoryInspection::default() });
     };
     if directory.has_staged_heal {
@@ -55,7 +55,7 @@ async fn look(io: Io, config: Config) -> Result<DirectoryInspection, String> {
     if let Ok(Some(history)) = history::read(&io).await
         && !history.addresses.is_empty()
     {
-        note_missing(&mut findings, &history);
+        record_missing(&mut findings, &history);
     }
     for entry in io.list(layout::DATA).await.map_err(|error| error.to_string())? {
         if entry.name.ends_with(layout::TMP) || entry.name == layout::SNAPSHOT {
@@ -68,7 +68,7 @@ async fn look(io: Io, config: Config) -> Result<DirectoryInspection, String> {
 }
 
 /// A directory with copies knows which logs and groups it had at its last start.
-fn note_missing(findings: &mut DirectoryInspection, history: &History) {
+fn record_missing(findings: &mut DirectoryInspection, history: &History) {
     let all = findings.topics.iter().chain(&findings.abandoned).flat_map(LogInspection::with_queues);
     let found: OrderedMap<String, &LogInspection> =
         all.filter(|log| !log.is_unfinished()).map(|log| (log.dir(), log)).collect();

@@ -28,7 +28,7 @@ pub(crate) async fn read_file(io: &Io, path: &str) -> Result<Option<Membership>,
     let Some(file) = read_whole(io, path).await.map_err(MembershipError::Io)? else { return Ok(None) };
     io.add_features(FrameFeatures::listed_in(&file));
     if topic_file::names_relay_log(&file) {
-        io.note_relay_log();
+        io.remember_relay_log();
     }
     Membership::parse(&file).map(Some).map_err(|error| match error {
         FileError::Damaged(reason) => MembershipError::Damaged(reason),

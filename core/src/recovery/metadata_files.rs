@@ -63,7 +63,7 @@ impl MetadataFile {
     }
 
     /// Reads the file like [`MetadataFile::read`], but treats a read error as damage and returns `None`.
-    pub(crate) async fn whole(&self, io: &Io, dir: &str, id: &LogId) -> Option<Vec<u8>> {
+    pub(crate) async fn read_intact(&self, io: &Io, dir: &str, id: &LogId) -> Option<Vec<u8>> {
         self.read(io, dir, id).await.unwrap_or_default()
     }
 
@@ -87,7 +87,7 @@ pub(crate) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
     let mut highest = 0;
     for file in MetadataFile::list(io, dir).await.unwrap_or_default() {
         if let MetadataFile::Group(_) = file
-            && let Some(content) = file.whole(io, dir, id).await
+            && let Some(content) = file.read_intact(io, dir, id).await
         {
             highest = highest.max(offset_file::parse_offset(&content).unwrap_or(0));
         }
@@ -131,7 +131,7 @@ pub(crate) async fn is_of_lost_growth(primary: &Io, copy: &Io, dir: &str) -> boo
 
 /// The current watermark slot of a log, with its start offset and its durable watermark.
 pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<WatermarkSlot> {
-    slots_of(&MetadataFile::Watermark.whole(io, dir, id).await?, id).current()
+    slots_of(&MetadataFile::Watermark.read_intact(io, dir, id).await?, id).current()
 }
 
 /// The start offset and the durable watermark of a log. Both are 0 if the watermark file is missing or damaged.
@@ -141,7 +141,7 @@ pub(crate) async fn marks(io: &Io, dir: &str, id: &LogId) -> (u64, u64) {
 
 /// Whether the creation of a log was interrupted. No client knows of such a log, so it can be removed without a record.
 pub(crate) async fn is_unfinished(io: &Io, dir: &str, id: &LogId) -> bool {
-    let file = MetadataFile::Watermark.whole(io, dir, id).await.unwrap_or_default();
+    let file = MetadataFile::Watermark.read_intact(io, dir, id).await.unwrap_or_default();
     slots_of(&file, id).anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
 }
 

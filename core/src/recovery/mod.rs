@@ -5,6 +5,7 @@
 
 mod cut;
 pub(crate) mod data_format;
+mod free_space;
 mod in_place;
 pub mod inspect;
 mod inspector;
@@ -16,7 +17,6 @@ mod read_topics;
 pub(crate) mod redo;
 pub(crate) mod repair_marker;
 pub(crate) mod restore;
-mod room;
 pub(crate) mod staged_heal;
 pub(crate) mod start;
 pub(crate) mod tomls;

@@ -10,8 +10,8 @@ use crate::io::reading::{list_or_nothing, list_with_retry};
 use crate::io::{Io, IoResult, StorageError};
 use crate::log::{create, files, history};
 use crate::ordered::OrderedSet;
+use crate::recovery::free_space::RecoverySpace;
 use crate::recovery::inspect::{Conclusion, DirectoryInspection, LogInspection, MISSING_LOG};
-use crate::recovery::room::RecoverySpace;
 use crate::recovery::tomls::{read_toml, read_tomls};
 use crate::recovery::tool::Tool;
 use crate::recovery::{metadata_files, vanished};
@@ -77,9 +77,9 @@ fn finish_dead_letter_change(findings: &mut DirectoryInspection, topic: &TopicDe
 fn update(findings: &mut DirectoryInspection, folder: &str, change: impl FnOnce(TopicToml) -> TopicToml) {
     let at = findings.topics.partition_point(|log| *log.name < *folder);
     if let Some(log) = findings.topics.get_mut(at).filter(|log| log.name == folder && log.has_toml) {
-        let wanted = change(log.toml.clone());
-        log.is_toml_outdated = wanted != log.toml;
-        log.toml = wanted;
+        let requested = change(log.toml.clone());
+        log.is_toml_outdated = requested != log.toml;
+        log.toml = requested;
     }
 }
 
@@ -169,7 +169,7 @@ pub(super) async fn remove_abandoned(
     leftovers: &[String],
     abandoned: Vec<LogInspection>,
 ) -> Result<(), StorageError> {
-    let notes = note_deletions(io, room, leftovers, &abandoned).await?;
+    let notes = record_deletions(io, room, leftovers, &abandoned).await?;
     // Crash story: *the name that came back*. A partition must not come back when the others, or the evidence, are
     // gone.
     if !abandoned.is_empty() || leftovers.iter().any(|path| layout::may_be_of_partition(path)) {
@@ -213,7 +213,7 @@ pub(super) async fn remove_abandoned(
 /// Crash story: the force after the rename of partition 0 failed. The next start began to take that name away once
 /// more, and the power failed. The rename was lost, and an empty directory had the name. Nothing showed the deletion,
 /// so the other partitions made the next start refuse the topic (P8).
-async fn note_deletions(
+async fn record_deletions(
     io: &Io,
     room: &RecoverySpace,
     leftovers: &[String],

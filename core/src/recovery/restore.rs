@@ -117,7 +117,7 @@ pub(crate) async fn restore(
             removed: segment.removed,
             kept: None,
             heals: 0,
-            checked: if segment.is_checked { SegmentHealth::Whole } else { SegmentHealth::NotYet },
+            checked: if segment.is_checked { SegmentHealth::Intact } else { SegmentHealth::NotYet },
             begun: Instant(io.now().monotonic_ns),
         });
     }
@@ -201,9 +201,9 @@ async fn force_everything(io: &Io, found: &LogInspection, dir: &str) -> Result<(
         }
     }
     dirs.push(dir.into());
-    let small = [Some(layout::log_toml(dir)), found.dedup.is_stored.then(|| layout::producers(dir))];
+    let metadata_files = [Some(layout::log_toml(dir)), found.dedup.is_stored.then(|| layout::producers(dir))];
     let mut opened = Vec::new();
-    for path in small.into_iter().flatten() {
+    for path in metadata_files.into_iter().flatten() {
         opened.push(io.open(path).await.map_err(StorageError::full_or_halt)?.0);
     }
     // A segment that was not read yet is forced when it is checked.
@@ -379,7 +379,7 @@ async fn copy_frames(
     let (mut read_to, mut written, mut end) = (from, 0, 0);
     while scan.position() < last.end {
         if let Step::Frame { frame, .. } = scan.step() {
-            index.note_frame(end, &frame);
+            index.add_frame(end, &frame);
             frame::seal(&mut out, salt, frame.offset, frame.payload);
             end = written + out.len() as u64;
             if (out.len() as u64) < piece {

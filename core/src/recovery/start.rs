@@ -16,13 +16,13 @@ use crate::format::{layout, names};
 use crate::io::reading::read_whole;
 use crate::io::{EffectOwner, Io, IoResult, StorageError};
 use crate::log::create::{self, new_log_id};
-use crate::log::{LogHandle, LogParts, LogStorage, abort_room, files, history};
+use crate::log::{LogHandle, LogParts, LogStorage, abort_space, files, history};
 use crate::ordered::{OrderedMap, sort_by_key};
 use crate::recovery::data_format::{FormatError, adopt_features, check_format, write_format};
+use crate::recovery::free_space::RecoverySpace;
 use crate::recovery::inspect::{Conclusion, Damage, DirectoryInspection, LogInspection};
 use crate::recovery::partitions;
 use crate::recovery::restore::{self, remove_leftover};
-use crate::recovery::room::RecoverySpace;
 use crate::recovery::vanished::KnownTopics;
 use crate::settings::Settings;
 use crate::topic::TopicDescription;
@@ -97,7 +97,7 @@ pub(crate) async fn start(
     storage: Rc<LogStorage>,
     inspecting: impl Future<Output = IoResult<DirectoryInspection>>,
 ) -> Result<RecoveredDirectory, Halt> {
-    let directory = |refusal: FormatError| Halt { kind: HaltKind::Directory, reason: refusal.0 };
+    let directory = |request_error: FormatError| Halt { kind: HaltKind::Directory, reason: request_error.0 };
     let found = check_format(&io).await.map_err(directory)?;
     let has_history = found.is_some_and(|found| found.has_history);
     if found.is_none() {
@@ -122,7 +122,7 @@ pub(crate) async fn start(
     let damaged_commit_log = findings.commit_log().filter(|log| log.conclusion == Conclusion::Corrupt);
     let serve_healthy = config.serve_healthy && damaged_commit_log.is_none();
     report(&io, &findings, serve_healthy);
-    if let Some(kind) = findings.refusal().filter(|_| !serve_healthy) {
+    if let Some(kind) = findings.reason_not_to_start().filter(|_| !serve_healthy) {
         let damaged = damaged_commit_log.or(findings.corrupt().next()).expect("a refusal has a damaged topic");
         let reason = format!("topic {}: {}", damaged.full_name(), damaged.reason());
         return Err(Halt { kind, reason });
@@ -209,9 +209,9 @@ fn skip_used_sequences(logs: &mut [StartedLog]) {
 /// Takes the damaged topics out. A topic whose work queue is damaged goes as a whole: only the journal knows which of its
 /// messages are confirmed.
 fn quarantine(io: &Io, findings: &mut DirectoryInspection) -> Vec<QuarantinedTopic> {
-    let is_whole = |topic: &LogInspection| topic.with_queues().all(|log| log.conclusion != Conclusion::Corrupt);
-    let (whole, damaged): (Vec<_>, Vec<_>) = core::mem::take(&mut findings.topics).into_iter().partition(is_whole);
-    findings.topics = whole;
+    let is_intact = |topic: &LogInspection| topic.with_queues().all(|log| log.conclusion != Conclusion::Corrupt);
+    let (intact, damaged): (Vec<_>, Vec<_>) = core::mem::take(&mut findings.topics).into_iter().partition(is_intact);
+    findings.topics = intact;
     let take_out = |mut topic: LogInspection| {
         topic.give_back(&mut findings.redo);
         let damage =
@@ -259,7 +259,7 @@ async fn restore_all(
     if findings.has_deleted_streams {
         storage.deleted_streams.replace(read_deleted_streams(io).await);
     }
-    let outcome_bytes = room_for_outcomes(config, &findings);
+    let outcome_bytes = space_for_outcomes(config, &findings);
     let all = findings.topics.into_iter().flat_map(|mut topic| {
         let queues = core::mem::take(&mut topic.queues);
         [topic].into_iter().chain(queues)
@@ -313,7 +313,7 @@ async fn restore_all(
     if io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
         let reserved = room.retry_each(io, &mut found, async |io, (found, log)| {
             let is_coordinator = found.name == layout::KAFKA_COMMITS && found.group.is_none();
-            abort_room::reserve_at_start(io, log, if is_coordinator { outcome_bytes } else { 0 }).await
+            abort_space::reserve_at_start(io, log, if is_coordinator { outcome_bytes } else { 0 }).await
         });
         reserved.await?;
     }
@@ -336,7 +336,7 @@ async fn restore_all(
 
 /// The coordinator learns only later which transactions are open. So its log gets back all the space that it had
 /// reserved.
-fn room_for_outcomes(config: &Config, findings: &DirectoryInspection) -> u64 {
+fn space_for_outcomes(config: &Config, findings: &DirectoryInspection) -> u64 {
     let found = findings.topics.iter().find(|topic| topic.name == layout::KAFKA_COMMITS);
     let Some(found) = found.filter(|_| config.space_ahead > 0) else { return 0 };
     found.segments.last().map_or(0, |last| last.length.saturating_sub(last.end + found.bytes_in_commit_log()))

@@ -39,11 +39,11 @@ fn settings_for(index: u32, first: &TopicToml) -> Option<Settings> {
 /// The files of the wanted folders, by folder.
 pub(crate) async fn read_tomls(
     io: &Io,
-    is_wanted: impl Fn(&str) -> bool,
+    is_requested: impl Fn(&str) -> bool,
 ) -> IoResult<OrderedMap<String, Option<TopicToml>>> {
     let mut tomls = OrderedMap::new();
     for entry in list_or_nothing(io, layout::TOPICS).await? {
-        if entry.is_dir && layout::is_log_name(&entry.name) && is_wanted(&entry.name) {
+        if entry.is_dir && layout::is_log_name(&entry.name) && is_requested(&entry.name) {
             let toml = read_toml(io, &layout::topic(&entry.name)).await;
             tomls.insert(entry.name, toml);
         }

@@ -106,7 +106,7 @@ struct TopicQueues {
 impl TopicQueues {
     /// The name of the queue to which a letter goes back.
     fn of<'a>(&self, letter: &Message<'a>) -> Option<&'a [u8]> {
-        let name = noted(letter, "group")?;
+        let name = dead_header(letter, "group")?;
         let queue = self.by_name.get(name)?;
         // The id is certain, whatever the clock did. The time is for a letter that a repair or import has renumbered.
         let is_its_own = letter.producer.is_some_and(|(producer, _)| producer == queue.letters_producer);
@@ -115,7 +115,7 @@ impl TopicQueues {
 
     /// The escaped name of the queue that has given up the letter's job, and the job's offset.
     fn job_of(&self, letter: &Message<'_>) -> Option<(String, u64)> {
-        let (name, (producer, _)) = (noted(letter, "group")?, letter.producer?);
+        let (name, (producer, _)) = (dead_header(letter, "group")?, letter.producer?);
         self.by_name.get(name).filter(|queue| queue.letters_producer == producer)?;
         Some((names::escape(str::from_utf8(name).ok()?).into(), job_offset(letter)?))
     }
@@ -137,10 +137,10 @@ struct Retry {
 }
 
 pub(crate) fn job_offset(letter: &Message<'_>) -> Option<u64> {
-    str::from_utf8(noted(letter, "offset")?).ok()?.parse().ok()
+    str::from_utf8(dead_header(letter, "offset")?).ok()?.parse().ok()
 }
 
-pub(crate) fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
+pub(crate) fn dead_header<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
     let is_it = |name: &[u8]| name.strip_prefix(job::DEAD.as_bytes()) == Some(what.as_bytes());
     letter.headers().find(|(name, _)| is_it(name)).map(|(_, value)| value)
 }
@@ -225,7 +225,7 @@ impl FailedJobsRequest {
             }
         }
         if let (Some(error), Some(group)) = (no_group.as_mut().filter(|_| partitions.len() > 1), &self.group) {
-            error.sentence = format!("topic {} has no work queue {group}", name_of(&self.topic));
+            error.message = format!("topic {} has no work queue {group}", name_of(&self.topic));
         }
         failure.or(no_group.filter(|_| !has_group)).map_or(Ok(list), Err)
     }
@@ -312,7 +312,7 @@ impl FailedJobsRequest {
     fn with_count(&self, error: RequestError, progress: &RequestProgress) -> RequestError {
         match progress.count {
             0 if self.is_redrive() => error,
-            count => RequestError::new(error.kind, format!("after {count} letters: {}", error.sentence)),
+            count => RequestError::new(error.kind, format!("after {count} letters: {}", error.message)),
         }
     }
 
@@ -358,9 +358,12 @@ impl FailedJobsRequest {
     }
 
     fn takes(&self, offset: u64, letter: &Message<'_>) -> bool {
-        let is_of = |group: &String| noted(letter, "group") == Some(names::unescape(group).as_bytes());
+        let is_of = |group: &String| dead_header(letter, "group") == Some(names::unescape(group).as_bytes());
         let has = |text: &Vec<u8>| {
-            [letter.value].into_iter().chain(noted(letter, "error")).any(|it| memchr::memmem::find(it, text).is_some())
+            [letter.value]
+                .into_iter()
+                .chain(dead_header(letter, "error"))
+                .any(|it| memchr::memmem::find(it, text).is_some())
         };
         // By now all jobs are of one partition.
         let is_named =
@@ -380,7 +383,7 @@ impl FailedJobsRequest {
             return Some(Retry { letter: offset, attempts, job: queues.job_of(letter) });
         };
         // Without a queue's name, a client has published the letter.
-        let is_from_queue = noted(letter, "group").is_some();
+        let is_from_queue = dead_header(letter, "group").is_some();
         if is_from_queue && queues.is_older_than_topic(letter) {
             return None;
         }
@@ -490,7 +493,7 @@ async fn settle(
         if request.is_redrive() {
             progress.redriven.push(RedriveResult { letter, stored });
         } else if let Err(error) = stored {
-            result = Err(RequestError::new(error.kind, format!("letter {letter}: {}", error.sentence)));
+            result = Err(RequestError::new(error.kind, format!("letter {letter}: {}", error.message)));
             break;
         }
         if let Some((queue, offset)) = job {
@@ -500,9 +503,9 @@ async fn settle(
     // Crash story: *the retry that was lost*.
     client.call(command::ForceOwnDisk {}).await?;
     for (queue, jobs) in retried {
-        let noted = client.call(command::NoteRetried { topic: request.topic.clone(), queue, jobs });
+        let dead_header = client.call(command::NoteRetried { topic: request.topic.clone(), queue, jobs });
         // A queue that was deleted meanwhile can't be reset either.
-        if let Some(error) = noted.await.err().filter(|error| !error.is(Code::NoGroup)) {
+        if let Some(error) = dead_header.await.err().filter(|error| !error.is(Code::NoGroup)) {
             return Err(error);
         }
     }

@@ -7,7 +7,7 @@
 //! The queue is asked before the dead letters are read, because it finishes a failed job only when its letter is
 //! durable.
 
-use super::failed::{REDRIVE_QUEUE, job_offset, noted};
+use super::failed::{REDRIVE_QUEUE, dead_header, job_offset};
 use super::job_ids::id_texts;
 use super::job_search::JobFilter;
 use super::script::{Client, Script, ScriptOrder};
@@ -95,8 +95,8 @@ impl JobQuery {
                 let partition = logs.iter().find(|log| index.is_none_or(|index| index == log.index));
                 let missing = || format!("{name} has no partition {}", index.unwrap_or(0));
                 let partition = partition.ok_or_else(|| RequestError::new(Code::NoTopic, missing()))?;
-                if let Some(wanted) = search {
-                    let searched = wanted.search(client, place(partition).topic(), offset).await?;
+                if let Some(requested) = search {
+                    let searched = requested.search(client, place(partition).topic(), offset).await?;
                     return Ok(Reply::Searched(Box::new(searched)));
                 }
                 place(partition).follow(client, offset, &mut steps).await?;
@@ -246,7 +246,8 @@ impl<'a> JobPartition<'a> {
         let (mut count, mut is_in_doubt, mut reaches_back) = (0, false, false);
         for dead in &self.dead_logs {
             let visit = |at, letter: &Message<'_>| {
-                let is_of_job = job_offset(letter) == Some(offset) && noted(letter, "group") == Some(name.as_bytes());
+                let is_of_job =
+                    job_offset(letter) == Some(offset) && dead_header(letter, "group") == Some(name.as_bytes());
                 // Letters are removed from the oldest on, so the job's would still be there.
                 reaches_back |= letter.producer == Some((letters.producer, 0)) || Some(letter.timestamp_ms) < time_ms;
                 match letter.producer.filter(|(producer, _)| *producer == letters.producer) {
@@ -314,7 +315,7 @@ async fn each_letter(
 }
 
 fn failure_of(letter: &Message<'_>) -> JobFailure {
-    let text = |what| noted(letter, what).map(|bytes| String::from_utf8_lossy(bytes).into_owned());
+    let text = |what| dead_header(letter, what).map(|bytes| String::from_utf8_lossy(bytes).into_owned());
     JobFailure {
         at_ms: letter.timestamp_ms,
         deliveries: text("deliveries").unwrap_or_default(),

@@ -118,7 +118,7 @@ async fn list(
         client.set_memory_usage(names_bytes + out.capacity());
         if out.len() > LIST_BYTES_MAX {
             let message = "the list of Kafka's groups is too long; name a topic or a group";
-            return Err(refusal(Code::TooLarge, message));
+            return Err(group_error(Code::TooLarge, message));
         }
         let report = report(client, group, scope.as_ref()).await?;
         let exists = report.view.state != GroupState::Dead;
@@ -142,7 +142,7 @@ async fn describe_share(
 ) -> Result<GroupsResponse, RequestError> {
     let view = ask_group(client, group, command::DescribeGroup { group: group.clone() }).await?;
     if view.group_type != GroupType::Share || view.state == GroupState::Dead {
-        return Err(refusal(Code::NoGroup, format!("there is no share group {}", names::escape(group))));
+        return Err(group_error(Code::NoGroup, format!("there is no share group {}", names::escape(group))));
     }
     let assigned = alloc::vec![Vec::new(); view.members.len()];
     encode(
@@ -197,7 +197,7 @@ async fn reset(client: &Client, name: &str, group: &Arc<str>, to: ResetTarget) -
                 "topic {name} has {} partitions, each with its own offsets; give a position, such as 0:{offset}",
                 indexes.len()
             );
-            return Err(refusal(Code::BadName, message));
+            return Err(group_error(Code::BadName, message));
         }
         ResetTarget::All(to) => indexes.clone().map(|index| (index, to)).collect(),
         ResetTarget::Positions(all) => all.into_iter().map(|(index, offset)| (index, SeekTo::Offset(offset))).collect(),
@@ -208,7 +208,7 @@ async fn reset(client: &Client, name: &str, group: &Arc<str>, to: ResetTarget) -
             let (first, last) = (indexes.start, indexes.end - 1);
             let known = if first == last { format!("{first}") } else { format!("{first} to {last}") };
             let message = format!("topic {name} has no partition {index}, only {known}; nothing was changed");
-            return Err(refusal(Code::NoTopic, message));
+            return Err(group_error(Code::NoTopic, message));
         }
         let place = TopicPartition { topic: topic.clone(), index };
         let offset = offset_of(client, &place, to).await?;
@@ -234,7 +234,7 @@ async fn offset_of(client: &Client, place: &TopicPartition, to: SeekTo) -> Resul
                 "offset {offset} is outside partition {index} of topic {topic}; nothing was changed; give one from \
                  {start} to {end}"
             );
-            Err(refusal(Code::OutOfRange, message))
+            Err(group_error(Code::OutOfRange, message))
         }
     }
 }
@@ -260,8 +260,8 @@ async fn delete(client: &Client, group: &Arc<str>) -> Result<GroupsResponse, Req
         };
         ask_group(client, group, command::Settle { group: group.clone() }).await?;
     }
-    let name = group_commit::shown_name(group);
-    Err(refusal(Code::GroupBusy, format!("group {name} keeps committing; stop its consumers first")))
+    let name = group_commit::rendered_name(group);
+    Err(group_error(Code::GroupBusy, format!("group {name} keeps committing; stop its consumers first")))
 }
 
 /// The partitions that a name stands for.
@@ -289,7 +289,7 @@ async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestErr
     let request = command::DescribeCluster { topics: Some(Vec::from([topic.into()])) };
     let mut cluster = run_command(client, request).await?;
     let (_, view) = cluster.topics.remove(0);
-    view.map(|view| view.partitions).map_err(|error| refusal(error.code(), error.sentence))
+    view.map(|view| view.partitions).map_err(|error| group_error(error.code(), error.message))
 }
 
 async fn ask_group<C: Command>(client: &Client, group: &str, command: C) -> Result<C::Output, RequestError> {
@@ -301,26 +301,26 @@ fn explained(group: &str, error: RequestError) -> RequestError {
     match error.for_kafka() {
         Some(KafkaError::NoGroup) => no_group(group),
         Some(KafkaError::OtherType(_)) => {
-            let name = group_commit::shown_name(group);
+            let name = group_commit::rendered_name(group);
             let message = format!(
                 "{name} is a share group; plimsoll queue list --all shows its work queues, and it can be deleted \
                  after them"
             );
-            refusal(Code::BadName, message)
+            group_error(Code::BadName, message)
         }
         Some(KafkaError::HasPendingOffsets) => {
             let message = format!(
                 "an open transaction has offsets of group {}; wait for its end, or abort it with plimsoll transactions",
-                group_commit::shown_name(group)
+                group_commit::rendered_name(group)
             );
-            refusal(Code::GroupBusy, message)
+            group_error(Code::GroupBusy, message)
         }
         Some(KafkaError::HasMembers) => {
             let message = format!(
                 "group {} has members; stop its consumers first (one that was killed stays for its session.timeout.ms)",
-                group_commit::shown_name(group)
+                group_commit::rendered_name(group)
             );
-            refusal(Code::GroupBusy, message)
+            group_error(Code::GroupBusy, message)
         }
         _ => error,
     }
@@ -329,18 +329,18 @@ fn explained(group: &str, error: RequestError) -> RequestError {
 pub(crate) async fn run_command<C: Command>(client: &Client, command: C) -> Result<C::Output, RequestError> {
     client.call(command).await.map_err(|error| match error.for_kafka() {
         Some(KafkaError::Loading) => {
-            refusal(Code::Starting, "Kafka's groups and transactions are still being read; try again")
+            group_error(Code::Starting, "Kafka's groups and transactions are still being read; try again")
         }
         _ => error,
     })
 }
 
 fn no_group(group: &str) -> RequestError {
-    let name = group_commit::shown_name(group);
-    refusal(Code::NoGroup, format!("there is no group {name}; plimsoll groups --kafka lists Kafka's groups"))
+    let name = group_commit::rendered_name(group);
+    group_error(Code::NoGroup, format!("there is no group {name}; plimsoll groups --kafka lists Kafka's groups"))
 }
 
 /// People read the message, and only the outbox unescapes names by itself.
-fn refusal(code: Code, message: impl AsRef<str>) -> RequestError {
-    RequestError::new(code, names::unescape_in_sentence(message.as_ref()))
+fn group_error(code: Code, message: impl AsRef<str>) -> RequestError {
+    RequestError::new(code, names::unescape_in_error_message(message.as_ref()))
 }

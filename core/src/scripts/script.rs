@@ -179,9 +179,9 @@ impl Client {
         memory_bytes: usize,
         function: impl FnOnce() -> T + Send + Sync + 'static,
     ) -> T {
-        let (prepared, promised) = compute::prepare(memory_bytes, function);
+        let (prepared, pending_output) = compute::prepare(memory_bytes, function);
         self.step(ScriptStep::Compute(Box::new(prepared))).await;
-        promised.take()
+        pending_output.take()
     }
 
     async fn step(&self, step: ScriptStep) {

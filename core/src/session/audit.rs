@@ -129,7 +129,7 @@ fn denial(user: &str, verb: &str, missing: MissingRight<'_>) -> RequestError {
         MissingRight::Topic(right, topic) => (word(right), format!(" for the topic {topic}"), String::new()),
         MissingRight::AllTopics(right) => (word(right), String::new(), " for all topics".into()),
         MissingRight::KafkaGroup(right, group) => {
-            (word(right), String::new(), format!(" for {}", group_commit::shown_name(group)))
+            (word(right), String::new(), format!(" for {}", group_commit::rendered_name(group)))
         }
         MissingRight::TransactionalId(id, other) => {
             let other = other.map(|right| format!(", or {} for all topics", word(right)));
@@ -227,7 +227,7 @@ fn report_change(cx: &Context, caller: &Caller, verb: &str, topic: &str, details
 
 /// Tells the operator who has reset one of Kafka's groups, or deleted its commits.
 pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, command: &KafkaGroupCommand) {
-    let group = || ("group", FieldValue::Text(group_commit::shown_name(group)));
+    let group = || ("group", FieldValue::Text(group_commit::rendered_name(group)));
     let mut fields = match command {
         KafkaGroupCommand::ResetCommits { commits } => {
             let topic = commits.first().map_or("", |commit| &*commit.place.topic);

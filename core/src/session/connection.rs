@@ -87,7 +87,7 @@ pub(super) struct Session {
     /// It is closed because it has taken too much memory.
     is_evicted: bool,
     /// See [`Session::sign_out`].
-    pub(super) drops_refusals: bool,
+    pub(super) drops_errors: bool,
     /// Whether the backend reads from the connection.
     is_reading: bool,
     last_request: Instant,
@@ -128,7 +128,7 @@ impl Session {
             last_with_ack: None,
             stage: CloseStage::Open,
             is_evicted: false,
-            drops_refusals: false,
+            drops_errors: false,
             is_reading: true,
             last_request: cx.now(),
             stuck_since: cx.now(),
@@ -177,11 +177,11 @@ impl Session {
     /// So a request that can't go on gets no reply. Kafka's refusals would be about topics, so it never gets one.
     pub(super) fn sign_out(&mut self, cx: &mut Context, why: SignOut) {
         self.close();
-        self.drops_refusals = why == SignOut::Replaced || self.speaks_kafka();
-        let refusal = RequestError::new(Code::Denied, "the user was removed or has another password");
+        self.drops_errors = why == SignOut::Replaced || self.speaks_kafka();
+        let error = RequestError::new(Code::Denied, "the user was removed or has another password");
         for waiting in self.caller.waiting() {
             self.drop_reply_if_signed_out(waiting.request);
-            cx.notify(Notice::Refuse(waiting, refusal.clone()));
+            cx.notify(Notice::Refuse(waiting, error.clone()));
         }
         if why == SignOut::Replaced {
             self.caller.expect_return();
@@ -190,7 +190,7 @@ impl Session {
     }
 
     fn drop_reply_if_signed_out(&mut self, operation: u64) {
-        if self.drops_refusals {
+        if self.drops_errors {
             self.replies.end_at(scripts::split(operation).0);
         }
     }
@@ -292,14 +292,14 @@ impl Session {
     }
 
     #[inline]
-    pub(super) fn operation(&self, id: OperationId, is_for_streams: bool) -> Operation {
+    pub(super) fn operation(&self, id: OperationId, has_stream_rules: bool) -> Operation {
         Operation {
             id,
             caller: self.caller.clone(),
             received: self.last_request,
             deadline: None,
-            is_for_streams,
-            continues_ids: is_for_streams,
+            has_stream_rules,
+            is_of_redis: has_stream_rules,
             knows_partitions: self.knows_partitions,
             is_in_rotation: false,
             is_held_change: false,
@@ -309,11 +309,11 @@ impl Session {
     }
 
     /// The same for a change in a pair.
-    pub(super) fn change(&mut self, id: OperationId, is_for_streams: bool) -> Operation {
+    pub(super) fn change(&mut self, id: OperationId, has_stream_rules: bool) -> Operation {
         if !self.is_of_script(id.request) {
             self.replies.begin_change(id.request);
         }
-        Operation { is_held_change: true, ..self.operation(id, is_for_streams) }
+        Operation { is_held_change: true, ..self.operation(id, has_stream_rules) }
     }
 
     /// See [`Replies::await_copies`].
@@ -359,7 +359,7 @@ impl Session {
                 }
                 (_, ScriptStep::Pause(work)) => return Some(Err(work)),
                 (_, ScriptStep::Need(need, work)) => {
-                    self.scripts.note_need(&cx.memory, self.caller.connection(), need);
+                    self.scripts.record_script_need(&cx.memory, self.caller.connection(), need);
                     return Some(Err(work));
                 }
                 (_, ScriptStep::Compute(prepared)) => cx.io.compute_for_script(self.caller.connection(), *prepared),
@@ -572,7 +572,7 @@ impl Session {
             return self.cut_off(cx);
         }
         self.input = Input::default();
-        self.close_with(cx, cx.memory.refusal(MemoryCategory::Clients));
+        self.close_with(cx, cx.memory.full_error(MemoryCategory::Clients));
     }
 
     /// Whether it is a Kafka producer whose batches are not all answered, and that has taken all other responses.
@@ -669,11 +669,11 @@ impl Session {
 }
 
 fn too_large_before_sign_in() -> RequestError {
-    let sentence = format!(
+    let message = format!(
         "sign in first, with AUTH <user> <password>; until then a request may have {BEFORE_SIGN_IN_BYTES_MAX} bytes; \
          the connection is closed"
     );
-    RequestError::new(ErrorKind::SignInRequired, sentence)
+    RequestError::new(ErrorKind::SignInRequired, message)
 }
 
 fn traits(cx: &Context) -> Traits {

@@ -153,10 +153,10 @@ impl Sessions {
 
     /// A client that had no place has sent its first byte, so it can be refused in its own protocol.
     fn admit_or_refuse(&mut self, cx: &mut Context, newcomer: Newcomer, first: u8) {
-        let Err(refusal) = self.check_place(cx, &newcomer) else { return self.admit(cx, newcomer) };
-        report_refused_connection(cx, &refusal);
+        let Err(error) = self.check_place(cx, &newcomer) else { return self.admit(cx, newcomer) };
+        report_refused_connection(cx, &error);
         let (connection, mut bytes) = (newcomer.connection, Vec::new());
-        codec_for(first, connection::limits(cx), connection).encode_error(&mut bytes, &refusal, None);
+        codec_for(first, connection::limits(cx), connection).encode_error(&mut bytes, &error, None);
         if !bytes.is_empty() {
             cx.io.tell(Effect::Reply { connection, part: ReplyPart::Bytes(Bytes::from(bytes)) });
         }
@@ -166,8 +166,8 @@ impl Sessions {
     /// Closes the connection of a client that has no place and has sent nothing. No words are right for every protocol.
     fn close_if_newcomer(&mut self, cx: &mut Context, id: ConnectionId) {
         let Some(newcomer) = self.newcomers.remove(cx, id) else { return };
-        if let Err(refusal) = self.check_place(cx, &newcomer) {
-            report_refused_connection(cx, &refusal);
+        if let Err(error) = self.check_place(cx, &newcomer) {
+            report_refused_connection(cx, &error);
         }
         self.turn_away(cx, id);
     }
@@ -375,7 +375,7 @@ impl Sessions {
         let caller = &op.caller;
         // It had the right when it sent this request, so that is no attempt to audit.
         if *caller.principal() == Principal::Unknown
-            && self.by_id.get(&op.id.connection).is_some_and(|it| it.drops_refusals)
+            && self.by_id.get(&op.id.connection).is_some_and(|it| it.drops_errors)
         {
             return Err(RequestError::new(Code::Denied, "the user was removed or has another password"));
         }
@@ -385,16 +385,14 @@ impl Sessions {
         }
         let mut authorize = |request| {
             self.refusals.authorize(cx, topics, op, request).map_err(|denial| match *caller.principal() {
-                Principal::Unknown => RequestError::new(ErrorKind::SignInRequired, denial.sentence),
+                Principal::Unknown => RequestError::new(ErrorKind::SignInRequired, denial.message),
                 _ => denial,
             })
         };
         match request {
-            Request::Transaction(transaction) => transaction
-                .parts
-                .iter()
-                .enumerate()
-                .try_for_each(|(index, part)| authorize(part).map_err(|denial| transaction.refusal(index, denial))),
+            Request::Transaction(transaction) => transaction.parts.iter().enumerate().try_for_each(|(index, part)| {
+                authorize(part).map_err(|denial| transaction.error_of_part(index, denial))
+            }),
             _ => authorize(request),
         }
     }
@@ -482,7 +480,7 @@ impl Sessions {
             {
                 self.refused[error.code() as usize] += 1;
                 if let Some(limit) = Limit::of(error.code()) {
-                    cx.limits.refused(&cx.io, limit, &error.sentence);
+                    cx.limits.refused(&cx.io, limit, &error.message);
                 }
             }
             if let Some(session) = session
@@ -517,15 +515,15 @@ impl Sessions {
                 if sign_in::user(cx, &name).is_some() {
                     self.refusals.count(cx, &op.caller, &name, "AUTH");
                 }
-                let sentence = match cx.may_lack_users {
+                let message = match cx.may_lack_users {
                     true => "this standby has other users than its primary; sign in there",
                     false => "not all users are known yet; try again",
                 };
-                cx.outbox.refuse(op.id, RequestError::new(Code::Starting, sentence));
+                cx.outbox.refuse(op.id, RequestError::new(Code::Starting, message));
             }
             SignInResult::Refused(reason) => {
-                let refusal = self.refuse_sign_in(cx, &op, &name, reason);
-                cx.outbox.refuse(op.id, refusal);
+                let error = self.refuse_sign_in(cx, &op, &name, reason);
+                cx.outbox.refuse(op.id, error);
             }
         }
     }
@@ -634,12 +632,12 @@ impl Sessions {
 
     /// The broker has halted: every reply that was not sent yet becomes its error (P10).
     pub(crate) fn halted(&mut self, cx: &Context) {
-        let error = cx.refusal();
+        let error = cx.not_serving_error();
         self.by_id.values_mut().for_each(|session| session.refuse_all(&error));
         self.serve_all();
     }
 }
 
-fn report_refused_connection(cx: &Context, refusal: &RequestError) {
-    cx.limits.refused(&cx.io, Limit::of(refusal.code()).unwrap_or(Limit::Connections), &refusal.sentence);
+fn report_refused_connection(cx: &Context, error: &RequestError) {
+    cx.limits.refused(&cx.io, Limit::of(error.code()).unwrap_or(Limit::Connections), &error.message);
 }

@@ -60,7 +60,7 @@ impl Pacing {
         self.small_result_bytes
     }
 
-    pub(super) fn note(&mut self, need: MemoryNeed) {
+    pub(super) fn record_need(&mut self, need: MemoryNeed) {
         match need {
             MemoryNeed::NewBatch => {
                 // Others have their turns between the batches of a request.

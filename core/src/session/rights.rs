@@ -228,7 +228,7 @@ fn for_group<'a>(grants: &Grants<'_>, right: Option<Right>, group: &'a str) -> R
     let Some(right) = right else { return Ok(()) };
     match grants {
         Grants::Rights(rights) => {
-            need(rights.permit(right, &group_commit::shown_name(group)), MissingRight::KafkaGroup(right, group))
+            need(rights.permit(right, &group_commit::rendered_name(group)), MissingRight::KafkaGroup(right, group))
         }
         Grants::Acls(acls) => acls.check(Resource::Group, group),
     }

@@ -133,8 +133,8 @@ impl Scripts {
     }
 
     /// Call this after a [`ScriptStep::Need`].
-    pub(super) fn note_need(&mut self, memory: &Memory, connection: ConnectionId, need: MemoryNeed) {
-        self.pacing.get_or_insert_with(|| Box::new(Pacing::new(memory, connection))).note(need);
+    pub(super) fn record_script_need(&mut self, memory: &Memory, connection: ConnectionId, need: MemoryNeed) {
+        self.pacing.get_or_insert_with(|| Box::new(Pacing::new(memory, connection))).record_need(need);
     }
 
     pub(super) fn memory(&self) -> u64 {

@@ -106,7 +106,7 @@ impl SignIns {
         self.is_busy = false;
         while let Some((sign_in, credential)) = self.next() {
             if cx.phase() > Phase::Serving {
-                cx.outbox.refuse(sign_in.op.id, cx.refusal());
+                cx.outbox.refuse(sign_in.op.id, cx.not_serving_error());
             } else if sign_in.op.caller.is_connected() {
                 self.is_busy = true;
                 return self.check(cx, sign_in, credential);

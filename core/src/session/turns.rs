@@ -114,7 +114,7 @@ impl Turn {
                 // A script names single logs, also if the name of one stands for more.
                 NextInput::Run(op) => NextInput::Run(Operation {
                     knows_partitions: false,
-                    continues_ids: session.has_streams(),
+                    is_of_redis: session.has_streams(),
                     needs: session.needs_of_script(),
                     ..op
                 }),
@@ -169,7 +169,7 @@ impl Turn {
 
     /// Refuses an operation that can't run now. Clients can sign in while the broker starts.
     #[inline]
-    fn admit(&self, cx: &mut Context, session: &mut Session, id: OperationId, is_for_streams: bool) -> NextInput {
+    fn admit(&self, cx: &mut Context, session: &mut Session, id: OperationId, has_stream_rules: bool) -> NextInput {
         let may_run = cx.is_serving()
             || match self.request() {
                 Request::Session { command: SessionCommand::Quit } => session.has_scripts(),
@@ -181,15 +181,15 @@ impl Turn {
             };
         let is_held = |request: &Request| request.is_change() || (cx.replicates_durable() && request.is_creation());
         if cx.holds_changes() && may_run && is_held(self.request()) {
-            return NextInput::Run(session.change(id, is_for_streams));
+            return NextInput::Run(session.change(id, has_stream_rules));
         }
         if may_run {
-            return NextInput::Run(session.operation(id, is_for_streams));
+            return NextInput::Run(session.operation(id, has_stream_rules));
         }
         if cx.phase() == Phase::StandingBy {
-            return self.admit_at_standby(cx, session, id, is_for_streams);
+            return self.admit_at_standby(cx, session, id, has_stream_rules);
         }
-        cx.outbox.refuse(id, cx.refusal());
+        cx.outbox.refuse(id, cx.not_serving_error());
         NextInput::Answered
     }
 
@@ -201,7 +201,7 @@ impl Turn {
         cx: &mut Context,
         session: &mut Session,
         id: OperationId,
-        is_for_streams: bool,
+        has_stream_rules: bool,
     ) -> NextInput {
         let may_run = match self.request() {
             Request::Session { command } => !matches!(command, SessionCommand::Ping | SessionCommand::Consumer { .. }),
@@ -226,10 +226,10 @@ impl Turn {
             _ => false,
         };
         if may_run {
-            return NextInput::Run(session.operation(id, is_for_streams));
+            return NextInput::Run(session.operation(id, has_stream_rules));
         }
         if session.finds_primary() {
-            cx.outbox.refuse(id, cx.refusal());
+            cx.outbox.refuse(id, cx.not_serving_error());
             return NextInput::Answered;
         }
         session.cut_off(cx);

@@ -20,7 +20,7 @@ struct Indexes {
 
 impl DeadLetterLogs {
     /// A topic with this escaped name was added or removed. It may be quarantined.
-    pub(crate) fn note(&mut self, name: &str, exists: bool) {
+    pub(crate) fn track_topic(&mut self, name: &str, exists: bool) {
         let origin = layout::origin_of_dead_letters(name);
         let Some((topic, index @ ..INDEX_END)) = names::split_partition(origin.unwrap_or(name)) else { return };
         let all = layout::dead_letters(topic);

@@ -56,7 +56,7 @@ pub(crate) fn run(args: Args) -> i32 {
             1
         }
         // Also if the reader of the output has closed it: the exit code still tells the result.
-        _ => match findings.refusal() {
+        _ => match findings.reason_not_to_start() {
             None if findings.missing_partitions.is_empty() => 0,
             Some(HaltKind::Directory) => exit::DIRECTORY,
             _ => exit::CORRUPT,
@@ -243,7 +243,11 @@ fn notes(out: &mut impl Write, topic: &LogInspection) -> io::Result<()> {
 }
 
 fn json(findings: &DirectoryInspection) -> Value {
-    let status = if findings.refusal().is_some() || !findings.missing_partitions.is_empty() { "CORRUPT" } else { "OK" };
+    let status = if findings.reason_not_to_start().is_some() || !findings.missing_partitions.is_empty() {
+        "CORRUPT"
+    } else {
+        "OK"
+    };
     json!({
         "status": status,
         "topics": topics(findings).map(topic_json).collect::<Vec<_>>(),

@@ -6,7 +6,7 @@
 
 use crate::excuse::Excuse;
 use crate::history::History;
-use crate::history::call::{LogOp, Outcome, Reader, Refusal};
+use crate::history::call::{LogOp, Outcome, Reader, ReplyError};
 use crate::history::log::{Follower, FollowerStep};
 use crate::promise::{Check, broken};
 
@@ -17,13 +17,13 @@ pub(super) fn answered(history: &mut History, log: usize, op: &LogOp, outcome: &
         broken("P4", format!("{what}: {:?} of {} gets {outcome:?}", history.logs[log].follower, history.address(log)))
     };
     match (op, outcome) {
-        (_, Outcome::Refused(Refusal::OldLeaderEpoch)) => follower.step = FollowerStep::FindLeader,
-        (_, Outcome::Delivered(_) | Outcome::Refused(Refusal::OutOfRange))
+        (_, Outcome::Refused(ReplyError::OldLeaderEpoch)) => follower.step = FollowerStep::FindLeader,
+        (_, Outcome::Delivered(_) | Outcome::Refused(ReplyError::OutOfRange))
             if is_read && follower.diverged_at.is_some() =>
         {
             return wrong(history, "an old leader epoch is not fenced");
         }
-        (_, Outcome::Refused(Refusal::OutOfRange)) if is_read => follower = Follower::default(),
+        (_, Outcome::Refused(ReplyError::OutOfRange)) if is_read => follower = Follower::default(),
         (_, Outcome::Delivered(delivery)) if is_read => {
             follower.position = delivery.span().map_or(follower.position, |span| span.end);
             follower.read_in = delivery.leader_epoch.or(follower.read_in);

@@ -3,7 +3,7 @@
 //! another (P23).
 
 use super::ownership;
-use crate::history::call::{Membership, Outcome, Refusal, SESSION_MS};
+use crate::history::call::{Membership, Outcome, ReplyError, SESSION_MS};
 use crate::history::{History, OpenRequest, SoleMember};
 use crate::promise::{Check, broken};
 
@@ -32,7 +32,7 @@ pub(super) fn answered(history: &mut History, sent: &OpenRequest, member: &Membe
                 history.count("rebalances among several members");
             }
         }
-        Outcome::Refused(Refusal::JoinAs(id)) if id.is_empty() && history.generation.is_some() => {
+        Outcome::Refused(ReplyError::JoinAs(id)) if id.is_empty() && history.generation.is_some() => {
             history.count("members timed out");
         }
         _ => {}
@@ -42,7 +42,7 @@ pub(super) fn answered(history: &mut History, sent: &OpenRequest, member: &Membe
 
 pub(super) fn committed(history: &mut History, sent: &OpenRequest, member: &Membership, outcome: &Outcome) -> Check {
     let is_current = sent.generation.as_ref() == Some(&member.generation);
-    if outcome.refusal().is_some() {
+    if outcome.error().is_some() {
         if !is_current {
             history.count("commits of an old generation");
         }

@@ -4,7 +4,7 @@
 //! A member owns a partition from the response that assigns it until it sends a heartbeat that releases it.
 
 use crate::feature::Feature;
-use crate::history::call::{Heartbeat, Membership, Moment, Outcome, Partitions, Refusal};
+use crate::history::call::{Heartbeat, Membership, Moment, Outcome, Partitions, ReplyError};
 use crate::history::members::{JOINS, PartitionOwner};
 use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
@@ -42,11 +42,11 @@ pub(super) fn answered(history: &mut History, sent: &OpenRequest, heartbeat: &He
             heard(history, sent, heartbeat, assignment.as_ref());
             is_only_owner(history, &Membership::with_epoch(&member.id, *epoch))
         }
-        Outcome::Refused(refusal @ (Refusal::Rejoin | Refusal::JoinAs(_) | Refusal::Conflict)) => {
+        Outcome::Refused(error @ (ReplyError::Rejoin | ReplyError::JoinAs(_) | ReplyError::Conflict)) => {
             let known = alive(history, member).filter(|it| !it.is_unknown);
-            if let Some(owner) = known.filter(|it| *refusal != Refusal::Rejoin || it.attempts == 1) {
+            if let Some(owner) = known.filter(|it| *error != ReplyError::Rejoin || it.attempts == 1) {
                 let promise = if owner.joined < history.process.started { "P23" } else { "P25" };
-                return broken(promise, format!("{member:?} has missed no timeout, and is refused: {refusal:?}"));
+                return broken(promise, format!("{member:?} has missed no timeout, and is refused: {error:?}"));
             }
             if history.members.ended.contains(&member.id) {
                 history.excuses.check("P23");
@@ -71,7 +71,7 @@ pub(super) fn committed(
     let tenure = history.members.tenures.get(&(member.clone(), history.id_of(log)));
     let has_lost_it = tenure.is_some_and(|ended| *ended < sent.moment) && history.is_live(log);
     history.excuses.check("P25");
-    match (outcome.refusal(), has_lost_it) {
+    match (outcome.error(), has_lost_it) {
         (None, true) => {
             return broken("P25", format!("{member:?} commits for {}, which another has got", history.address(log)));
         }

@@ -4,7 +4,9 @@ use super::durability::Disks;
 use super::queues::{self, Job};
 use super::{removal, transactions};
 use crate::excuse::Excuse;
-use crate::history::call::{Group, LATE_COMMIT, LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
+use crate::history::call::{
+    Group, LATE_COMMIT, LogOp, Moment, Operation, Outcome, Queue, QueueOp, ReplyError, TopicOp,
+};
 use crate::history::log::{Log, Retention};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{Batch, History, OpenRequest, PublishId};
@@ -20,36 +22,36 @@ pub(super) fn judge(
     if let Operation::Log(log, LogOp::Publish { batch, .. }) = *operation {
         judge_retry(history, sent.client, log, batch, outcome)?;
     }
-    let Some(refusal) = outcome.refusal() else {
+    let Some(error) = outcome.error() else {
         return if sent.has_rights { Ok(()) } else { broken("P14", format!("a guest may do {operation:?}")) };
     };
-    if may_mean_over_capacity(refusal) {
+    if may_mean_over_capacity(error) {
         history.process.over_capacity = history.tick();
     }
     // Any part can refuse a transaction, and any partition a request for its topic.
     let is_joint = sent.call.is_transaction || sent.call.is_for_topic;
     let causes = if is_joint { &sent.call.operations[..] } else { std::slice::from_ref(operation) };
-    let is_legal = causes.iter().any(|cause| has_cause(history, disks, sent, cause, refusal));
-    let promise = match refusal {
-        Refusal::DiskFull | Refusal::OverCapacity | Refusal::AnyOf(_) => "P11",
-        Refusal::OverMemory | Refusal::QueueFull => "P13",
-        Refusal::Corrupt | Refusal::OutOfRange | Refusal::NoTopic => "P1",
-        Refusal::OutOfOrder | Refusal::UsedId => "P16",
-        Refusal::Fenced | Refusal::Unstable | Refusal::UsedSequence => "P24",
+    let is_legal = causes.iter().any(|cause| has_cause(history, disks, sent, cause, error));
+    let promise = match error {
+        ReplyError::DiskFull | ReplyError::OverCapacity | ReplyError::AnyOf(_) => "P11",
+        ReplyError::OverMemory | ReplyError::QueueFull => "P13",
+        ReplyError::Corrupt | ReplyError::OutOfRange | ReplyError::NoTopic => "P1",
+        ReplyError::OutOfOrder | ReplyError::UsedId => "P16",
+        ReplyError::Fenced | ReplyError::Unstable | ReplyError::UsedSequence => "P24",
         _ => "P14",
     };
     let excuse = history.excuses.covering(Excuse::UsedUpBallast, sent.moment);
     let excuse =
-        excuse.filter(|_| !is_legal && may_mean_disk_full(refusal) && sent.has_rights && acknowledges(operation));
+        excuse.filter(|_| !is_legal && may_mean_disk_full(error) && sent.has_rights && acknowledges(operation));
     if history.excuses.must_check(promise, excuse) && !is_legal {
-        return broken(promise, format!("{operation:?} is refused without a cause: {refusal:?}"));
+        return broken(promise, format!("{operation:?} is refused without a cause: {error:?}"));
     }
-    if matches!(refusal, Refusal::OverCapacity | Refusal::OverMemory | Refusal::QueueFull)
+    if matches!(error, ReplyError::OverCapacity | ReplyError::OverMemory | ReplyError::QueueFull)
         && !history.process.has_named_limit
     {
-        return broken("P13", format!("{operation:?} is refused with {refusal:?}, and the operator is not told"));
+        return broken("P13", format!("{operation:?} is refused with {error:?}, and the operator is not told"));
     }
-    if let (Operation::Log(_, LogOp::Publish { batch, .. }), Outcome::Unknown(Refusal::TooFewCopies)) =
+    if let (Operation::Log(_, LogOp::Publish { batch, .. }), Outcome::Unknown(ReplyError::TooFewCopies)) =
         (operation, outcome)
     {
         history.count("batches with too few copies");
@@ -66,10 +68,10 @@ pub(super) fn judge(
 fn judge_retry(history: &mut History, client: usize, log: usize, batch: usize, outcome: &Outcome) -> Check {
     let before = history.logs[log].batch_to_retry.remove(&client);
     match outcome {
-        Outcome::Refused(Refusal::TooFewCopies | Refusal::AnyOf(_)) => {
+        Outcome::Refused(ReplyError::TooFewCopies | ReplyError::AnyOf(_)) => {
             history.logs[log].batch_to_retry.insert(client, batch);
         }
-        Outcome::Refused(Refusal::OutOfOrder) if before.is_some() && before == history.batches[batch].follows => {
+        Outcome::Refused(ReplyError::OutOfOrder) if before.is_some() && before == history.batches[batch].follows => {
             return broken("P16", format!("batch {batch} is out of order, but the one before it is to be tried again"));
         }
         _ => {}
@@ -82,51 +84,51 @@ fn has_cause(
     disks: Disks<'_>,
     sent: &OpenRequest,
     operation: &Operation,
-    refusal: &Refusal,
+    error: &ReplyError,
 ) -> bool {
     let (config, process) = (disks.config, history.process);
-    match refusal {
-        _ if sent.has_rights && transactions::explains(history, sent, operation, refusal) => true,
-        Refusal::AnyOf(all) => all.iter().any(|refusal| has_cause(history, disks, sent, operation, refusal)),
-        Refusal::Denied => !sent.has_rights,
-        Refusal::Ending => process.is_stopping || process.had_io_error,
+    match error {
+        _ if sent.has_rights && transactions::explains(history, sent, operation, error) => true,
+        ReplyError::AnyOf(all) => all.iter().any(|error| has_cause(history, disks, sent, operation, error)),
+        ReplyError::Denied => !sent.has_rights,
+        ReplyError::Ending => process.is_stopping || process.had_io_error,
         // No other reply may tell a guest anything about the topic.
         _ if !sent.has_rights => false,
         // P22 bounds how long these last.
-        Refusal::Loading | Refusal::OldLeaderEpoch | Refusal::Rejoin | Refusal::JoinAs(_) => true,
-        Refusal::UnknownEnd | Refusal::Unstable if may_need_leader_lease(history, disks, sent, operation) => true,
-        Refusal::UnknownEnd => {
+        ReplyError::Loading | ReplyError::OldLeaderEpoch | ReplyError::Rejoin | ReplyError::JoinAs(_) => true,
+        ReplyError::UnknownEnd | ReplyError::Unstable if may_need_leader_lease(history, disks, sent, operation) => true,
+        ReplyError::UnknownEnd => {
             // RETRY reads the dead letters, and has no field for a wait.
             let is_retry = matches!(operation, Operation::Log(_, LogOp::Queue(_, QueueOp::Retry)));
             let waits = sent.call.wait_ms > 0 && !is_retry;
             let is_poll = !waits && sent.on_logs().all(|(_, op)| !matches!(op, LogOp::Publish { .. }));
             is_poll && sent.on_logs().any(|(log, _)| history.may_await_copies(log, sent.moment))
         }
-        Refusal::NoSession => sent.call.share.as_ref().is_some_and(|share| share.is_wrong),
+        ReplyError::NoSession => sent.call.share.as_ref().is_some_and(|share| share.is_wrong),
         // A transaction needs the commit log, and can publish.
-        Refusal::DiskFull if acknowledges(operation) && !sent.call.is_transaction => {
+        ReplyError::DiskFull if acknowledges(operation) && !sent.call.is_transaction => {
             process.was_full && process.is_stopping
         }
-        Refusal::DiskFull => process.was_full && !only_reads(operation),
-        Refusal::OverMemory => config.memory_bytes > 0,
-        Refusal::QueueFull if has_waited_for_reprieves(history, sent, operation) => true,
-        Refusal::TooFewCopies => disks.machine.is_some(),
-        Refusal::Corrupt => process.had_io_error || may_meet_damage(history, operation),
+        ReplyError::DiskFull => process.was_full && !only_reads(operation),
+        ReplyError::OverMemory => config.memory_bytes > 0,
+        ReplyError::QueueFull if has_waited_for_reprieves(history, sent, operation) => true,
+        ReplyError::TooFewCopies => disks.machine.is_some(),
+        ReplyError::Corrupt => process.had_io_error || may_meet_damage(history, operation),
         _ => match operation {
             Operation::Log(log, op) => {
-                !history.is_live(*log) || has_cause_in_log(history, disks, sent, *log, op, refusal)
+                !history.is_live(*log) || has_cause_in_log(history, disks, sent, *log, op, error)
             }
-            Operation::Topic(_, TopicOp::Delete) => *refusal == Refusal::NoTopic,
+            Operation::Topic(_, TopicOp::Delete) => *error == ReplyError::NoTopic,
             Operation::Topic(topic, TopicOp::Alter { .. } | TopicOp::SetKafkaConfig { .. })
-                if *refusal == Refusal::NoTopic =>
+                if *error == ReplyError::NoTopic =>
             {
                 history.topics[*topic].logs.first().is_none_or(|log| !history.is_live(*log))
             }
-            Operation::Topic(..) => *refusal == Refusal::OverCapacity && config.total_capacity_bytes > 0,
-            Operation::Unsubscribe(_) => *refusal == Refusal::Conflict,
+            Operation::Topic(..) => *error == ReplyError::OverCapacity && config.total_capacity_bytes > 0,
+            Operation::Unsubscribe(_) => *error == ReplyError::Conflict,
             // The group has the other protocol, or a static member has not left.
             Operation::Member(..) | Operation::Heartbeat(_) => {
-                *refusal == Refusal::Conflict && history.members.were_tried
+                *error == ReplyError::Conflict && history.members.were_tried
             }
             Operation::ShortenSessions | Operation::Share(_) | Operation::NewProducer | Operation::Transaction(_) => {
                 false
@@ -162,10 +164,10 @@ fn may_meet_damage(history: &History, operation: &Operation) -> bool {
     }
 }
 
-fn may_mean_over_capacity(refusal: &Refusal) -> bool {
-    match refusal {
-        Refusal::AnyOf(all) => all.iter().any(may_mean_over_capacity),
-        other => *other == Refusal::OverCapacity,
+fn may_mean_over_capacity(error: &ReplyError) -> bool {
+    match error {
+        ReplyError::AnyOf(all) => all.iter().any(may_mean_over_capacity),
+        other => *other == ReplyError::OverCapacity,
     }
 }
 
@@ -183,8 +185,8 @@ fn has_waited_for_reprieves(history: &History, sent: &OpenRequest, operation: &O
     needs_room && history.now_ns >= sent.at_ns + WAIT_NS && history.batches.iter().any(may_be_cut)
 }
 
-fn may_mean_disk_full(refusal: &Refusal) -> bool {
-    matches!(refusal, Refusal::AnyOf(all) if all.contains(&Refusal::DiskFull)) || *refusal == Refusal::DiskFull
+fn may_mean_disk_full(error: &ReplyError) -> bool {
+    matches!(error, ReplyError::AnyOf(all) if all.contains(&ReplyError::DiskFull)) || *error == ReplyError::DiskFull
 }
 
 fn only_reads(operation: &Operation) -> bool {
@@ -221,46 +223,51 @@ fn has_cause_in_log(
     sent: &OpenRequest,
     log: usize,
     op: &LogOp,
-    refusal: &Refusal,
+    error: &ReplyError,
 ) -> bool {
     let (config, plan, known) = (disks.config, history.plan_of(log), &history.logs[log]);
-    match (refusal, op) {
-        (Refusal::UsedId, LogOp::Publish { batch, .. }) => match history.batches[*batch].id {
+    match (error, op) {
+        (ReplyError::UsedId, LogOp::Publish { batch, .. }) => match history.batches[*batch].id {
             Some(PublishId::TextOf(earlier)) => !is_cancelled_everywhere(history, earlier, sent.moment),
             _ => false,
         },
-        (Refusal::OverCapacity, LogOp::Publish { .. } | LogOp::Queue(_, QueueOp::Retry)) => {
+        (ReplyError::OverCapacity, LogOp::Publish { .. } | LogOp::Queue(_, QueueOp::Retry)) => {
             config.total_capacity_bytes > 0 || matches!(plan.retention, Retention::Reject | Retention::DropOldest)
         }
         // Messages that wait for a retry don't count. Without other requests it is known how many consumers have.
-        (Refusal::QueueFull, LogOp::Queue(Queue::Stream, _)) if history.is_undisturbed(sent) => {
+        (ReplyError::QueueFull, LogOp::Queue(Queue::Stream, _)) if history.is_undisturbed(sent) => {
             queues::held_max(history, log, Queue::Stream) >= config.pending_max as usize
         }
-        (Refusal::QueueFull, LogOp::Queue(..)) => history.end_max(log) >= u64::from(config.pending_max),
-        (Refusal::NeedsPartition, _) if !sent.call.is_for_topic => {
+        (ReplyError::QueueFull, LogOp::Queue(..)) => history.end_max(log) >= u64::from(config.pending_max),
+        (ReplyError::NeedsPartition, _) if !sent.call.is_for_topic => {
             known.cells.possible(Cell::Partitions, sent.moment).len() > 1
         }
-        (Refusal::NoTopic, LogOp::Queue(queue, _)) if sent.call.share.is_some() => {
+        (ReplyError::NoTopic, LogOp::Queue(queue, _)) if sent.call.share.is_some() => {
             history.attached.get(&(*queue, log)).is_none_or(|since| *since > sent.moment)
         }
         // Kafka has no other code for a queue that a rival has deleted.
-        (Refusal::NoTopic, LogOp::Queue(queue, QueueOp::Reset { .. })) => {
+        (ReplyError::NoTopic, LogOp::Queue(queue, QueueOp::Reset { .. })) => {
             known.cells.was_written_since(Cell::QueueExists(*queue), NONE, sent.moment)
         }
         // The first letter creates their topic.
-        (Refusal::NoTopic, LogOp::ReadLetters { from }) => {
+        (ReplyError::NoTopic, LogOp::ReadLetters { from }) => {
             *from == 0
                 && (!history.is_undisturbed(sent) || queues::current_letters(history, log, disks.primary).end == 0)
         }
-        (Refusal::NoQueue, LogOp::Queue(queue, _)) => known.cells.may_be(Cell::QueueExists(*queue), NONE, sent.moment),
-        (Refusal::Conflict, _) => may_conflict(history, sent, log, op),
-        (Refusal::OutOfOrder, LogOp::Publish { batch, .. }) => {
+        (ReplyError::NoQueue, LogOp::Queue(queue, _)) => {
+            known.cells.may_be(Cell::QueueExists(*queue), NONE, sent.moment)
+        }
+        (ReplyError::Conflict, _) => may_conflict(history, sent, log, op),
+        (ReplyError::OutOfOrder, LogOp::Publish { batch, .. }) => {
             let batch = &history.batches[*batch];
             let before = batch.follows.map(|before| &history.batches[before]);
             let is_next = before.is_none_or(|before| before.acknowledged.unwrap_or(Moment::MAX) < sent.moment);
             !is_next || batch.reuses_sequence
         }
-        (Refusal::OutOfRange, LogOp::Read { from: at, .. } | LogOp::Seek { to: at } | LogOp::Purge { before: at }) => {
+        (
+            ReplyError::OutOfRange,
+            LogOp::Read { from: at, .. } | LogOp::Seek { to: at } | LogOp::Purge { before: at },
+        ) => {
             *at > known.durable_end(sent.moment)
                 || known.gone.contains_key(at)
                 || !history

@@ -147,7 +147,7 @@ pub(super) fn may_be_there(history: &History, log: usize, offset: u64, since: Mo
 }
 
 /// A primary has written to this file.
-pub(crate) fn note_written_start(history: &mut History, path: &str, disk: &SimDisk) {
+pub(crate) fn record_written_start(history: &mut History, path: &str, disk: &SimDisk) {
     let Some(folder) = paths::of_watermark(path).and_then(paths::topic) else { return };
     let Some(log) = history.live_logs().into_iter().find(|log| history.logs[*log].folder() == folder) else { return };
     let start = StoredLog::new(Layer::Cache, folder).start_in(Layer::Cache, disk);

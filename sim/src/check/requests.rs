@@ -10,7 +10,7 @@ use super::{
 };
 use crate::feature::Feature;
 use crate::history::call::{
-    Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Moment, Operation, Outcome, QueueOp, Refusal, TopicOp,
+    Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Moment, Operation, Outcome, QueueOp, ReplyError, TopicOp,
 };
 use crate::history::log::{Replicated, UnseenLeases};
 use crate::history::register::{Cell, NONE, YES};
@@ -128,7 +128,7 @@ pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &OpenReque
     }
     for (operation, outcome) in sent.call.operations.iter().zip(outcomes) {
         refusals::judge(history, disks, sent, operation, outcome)?;
-        note_features(history, disks, sent, operation, outcome);
+        record_features(history, disks, sent, operation, outcome);
         if sent.has_rights {
             answered_one(history, disks, sent, operation, outcome)?;
             transactions::answered(history, disks, sent, operation, outcome)?;
@@ -239,8 +239,8 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
                     known.trims.extend(keep.map(|keep| (moment, keep)));
                 }
                 LogOp::Commit { next: LATE_COMMIT.., .. } | LogOp::Seek { to: LATE_COMMIT.. } => {}
-                LogOp::Commit { group, next, .. } => known.note_consumed(group, next),
-                LogOp::Seek { to } => known.note_consumed(Group::Ordered, to),
+                LogOp::Commit { group, next, .. } => known.record_consumed(group, next),
+                LogOp::Seek { to } => known.record_consumed(Group::Ordered, to),
                 LogOp::Purge { before } => known.purged_below = known.purged_below.max(before),
                 LogOp::Queue(queue, QueueOp::Expire { .. }) => _ = known.expiring.insert(queue),
                 LogOp::Queue(_, QueueOp::Retry) => known.has_retries = true,
@@ -309,7 +309,7 @@ fn answered_one(
                 durability::cell(history, disks, DurabilityClaim { log, level: *level, sent: sent.moment }, cell)?;
             }
             // A request that its client may not send changes nothing (P14).
-            Outcome::Refused(Refusal::Denied) => cells.withdraw(cell, sent.moment),
+            Outcome::Refused(ReplyError::Denied) => cells.withdraw(cell, sent.moment),
             // A group is registered before its first commit, which can then wait for room and be refused.
             Outcome::Refused(_) if matches!(cell, Cell::Subscribed(_)) && value == YES => {}
             Outcome::Refused(_) | Outcome::Delivered(_) => cells.withdraw(cell, sent.moment),
@@ -331,7 +331,7 @@ fn answered_one(
         (Operation::NewProducer, Outcome::Done { value: Some(id), .. }) if !history.producers.insert(*id) => {
             broken("P16", format!("two producers get the id {id}"))
         }
-        (Operation::Topic(topic, TopicOp::Delete), Outcome::Done { .. } | Outcome::Refused(Refusal::NoTopic)) => {
+        (Operation::Topic(topic, TopicOp::Delete), Outcome::Done { .. } | Outcome::Refused(ReplyError::NoTopic)) => {
             history.topics[*topic].logs.clear();
             history.topics[*topic].unfinished = None;
             Ok(())
@@ -465,7 +465,7 @@ fn published(history: &mut History, disks: Disks<'_>, claim: DurabilityClaim, nu
     durability::message(history, disks, claim, end - 1, "P3")
 }
 
-fn note_features(
+fn record_features(
     history: &mut History,
     disks: Disks<'_>,
     sent: &OpenRequest,
@@ -475,8 +475,8 @@ fn note_features(
     let Some(topic) = history.topic_in(operation) else { return };
     let mut features = Vec::new();
     match outcome {
-        Outcome::Refused(Refusal::Denied) => features.push(Feature::Users),
-        Outcome::Refused(Refusal::OverCapacity | Refusal::OverMemory | Refusal::QueueFull) => {
+        Outcome::Refused(ReplyError::Denied) => features.push(Feature::Users),
+        Outcome::Refused(ReplyError::OverCapacity | ReplyError::OverMemory | ReplyError::QueueFull) => {
             features.push(Feature::Limits);
         }
         Outcome::Delivered(_) if sent.call.session.as_ref().is_some_and(|session| session.id != 0) => {

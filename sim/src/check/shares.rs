@@ -6,7 +6,7 @@ use super::queues::{self, Job, is_still_there};
 use super::{format, topics};
 use crate::disk::SimDisk;
 use crate::feature::Feature;
-use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, ShareOp};
+use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, ReplyError, ShareOp};
 use crate::history::members::JOINS;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, OpenRequest};
@@ -59,7 +59,7 @@ pub(super) fn answered(
     operation: &Operation,
     outcome: &Outcome,
 ) -> Check {
-    if sent.call.share.as_ref().is_some_and(|share| share.is_wrong) && outcome.refusal().is_none() {
+    if sent.call.share.as_ref().is_some_and(|share| share.is_wrong) && outcome.error().is_none() {
         return broken("P15", format!("{operation:?} succeeds with a wrong epoch of its session"));
     }
     history.process.has_served_shares |= sent.call.share.is_some();
@@ -69,7 +69,7 @@ pub(super) fn answered(
         }
         (&Operation::Log(log, LogOp::Queue(queue, op)), _) => match op {
             QueueOp::Reset { to } => reset(history, disks, sent, Job { log, queue, offset: to }, outcome),
-            QueueOp::Cancel { offset } if outcome.refusal().is_none() => {
+            QueueOp::Cancel { offset } if outcome.error().is_none() => {
                 let now = history.tick();
                 history.logs[log].cancelled.insert((queue, offset), now);
                 Ok(())
@@ -79,7 +79,7 @@ pub(super) fn answered(
             {
                 acknowledged(history, disks, sent, op, Job { log, queue, offset }, outcome)
             }
-            QueueOp::Reject { offset } if outcome.refusal().is_none() => {
+            QueueOp::Reject { offset } if outcome.error().is_none() => {
                 acknowledged(history, disks, sent, op, Job { log, queue, offset }, outcome)
             }
             _ => Ok(()),
@@ -120,10 +120,10 @@ fn acknowledged(
     let Job { log, queue, offset } = job;
     let (now, name) = (history.tick(), history.address(log));
     let holder = queues::lease(history, job, sent.moment).map(|lease| lease.client);
-    if let Some(refusal) = outcome.refusal() {
+    if let Some(error) = outcome.error() {
         // One wrong offset refuses all of its partition.
         let is_alone = sent.on_logs().filter(|(other, op)| *other == log && !op.consumes()).count() == 1;
-        if *refusal == Refusal::Conflict && is_alone && queues::is_held(history, sent, job) {
+        if *error == ReplyError::Conflict && is_alone && queues::is_held(history, sent, job) {
             return broken("P15", format!("{op:?} in {name} is refused, though its consumer has the job"));
         }
         return Ok(());

@@ -10,7 +10,7 @@ use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{
-    Group, LogOp, Moment, Operation, Outcome, Refusal, StagedOffset, TransactionOp, TransactionStep,
+    Group, LogOp, Moment, Operation, Outcome, ReplyError, StagedOffset, TransactionOp, TransactionStep,
 };
 use crate::history::register::{Cell, YES};
 use crate::history::transactions::{FencingRequest, Grant, TransactionOutcome};
@@ -38,7 +38,7 @@ pub(super) fn sent(history: &mut History, op: &TransactionOp, sent: Moment) {
             history.kafka.all[number].commit_sent.get_or_insert(sent);
             if let Some(StagedOffset { log, group, next }) = history.kafka.all[number].offset {
                 history.logs[log].cells.begin(Cell::Committed(group), next as i64, sent);
-                history.logs[log].note_consumed(group, next);
+                history.logs[log].record_consumed(group, next);
             }
         }
         TransactionOp::Step(number, TransactionStep::Abort) => history.kafka.all[number].is_abort_sent = true,
@@ -48,26 +48,26 @@ pub(super) fn sent(history: &mut History, op: &TransactionOp, sent: Moment) {
 }
 
 /// Whether a refusal has a cause that only transactions know.
-pub(super) fn explains(history: &History, sent: &OpenRequest, operation: &Operation, refusal: &Refusal) -> bool {
+pub(super) fn explains(history: &History, sent: &OpenRequest, operation: &Operation, error: &ReplyError) -> bool {
     let has_lost_log = |number| history.logs_of_transaction(number).into_iter().any(|log| !history.is_live(log));
-    match (operation, refusal) {
-        (Operation::Transaction(TransactionOp::Init { current: Some(_), .. }), Refusal::Fenced) => true,
-        (Operation::Transaction(TransactionOp::Abort { .. }), Refusal::Conflict) => true,
-        (Operation::Transaction(op), Refusal::NoTopic) => op.log().is_some_and(|log| !history.is_live(log)),
+    match (operation, error) {
+        (Operation::Transaction(TransactionOp::Init { current: Some(_), .. }), ReplyError::Fenced) => true,
+        (Operation::Transaction(TransactionOp::Abort { .. }), ReplyError::Conflict) => true,
+        (Operation::Transaction(op), ReplyError::NoTopic) => op.log().is_some_and(|log| !history.is_live(log)),
         // A commit waits while it is unknown whether a partition has its records.
-        (Operation::Transaction(TransactionOp::Step(number, _)), Refusal::AnyOf(_)) => {
+        (Operation::Transaction(TransactionOp::Step(number, _)), ReplyError::AnyOf(_)) => {
             let is_damaged = history.logs_of_transaction(*number).into_iter().any(|log| history.is_damaged(log));
             is_damaged || history.is_coordinator_damaged() || has_lost_log(*number)
         }
-        (Operation::Log(log, LogOp::GetCommitted { group }), Refusal::Unstable) => {
+        (Operation::Log(log, LogOp::GetCommitted { group }), ReplyError::Unstable) => {
             sent.call.requires_stable && may_be_unstable(history, *log, *group, sent.moment)
         }
-        _ => history.transaction_in(operation).is_some_and(|number| match refusal {
-            Refusal::Fenced => history.may_be_fenced(number),
+        _ => history.transaction_in(operation).is_some_and(|number| match error {
+            ReplyError::Fenced => history.may_be_fenced(number),
             // A batch gets this code also while the coordinator is loading.
-            Refusal::TooFewCopies => true,
-            Refusal::UsedSequence => reuses_sequence(history, operation),
-            Refusal::OutOfOrder => history.kafka.grant_of(number).sent < history.kafka.last_break,
+            ReplyError::TooFewCopies => true,
+            ReplyError::UsedSequence => reuses_sequence(history, operation),
+            ReplyError::OutOfOrder => history.kafka.grant_of(number).sent < history.kafka.last_break,
             _ => false,
         }),
     }
@@ -96,7 +96,7 @@ pub(super) fn answered(
         history.kafka.fences[index].ended = history.tick();
     }
     match (operation, outcome) {
-        (_, Outcome::Refused(Refusal::Fenced)) => history.count("producers fenced"),
+        (_, Outcome::Refused(ReplyError::Fenced)) => history.count("producers fenced"),
         (Operation::Transaction(TransactionOp::Init { producer, current }), Outcome::Initialized { id, epoch }) => {
             if let Some(current) = current {
                 may_renew_epoch(history, *current, sent.moment)?;
@@ -270,7 +270,7 @@ fn committed(history: &mut History, disks: Disks<'_>, sent: &OpenRequest, number
 /// waits for the copies.
 pub(super) fn go_back(history: &mut History, before: Moment, level: Option<Level>) {
     if level.is_none() {
-        history.note_break();
+        history.record_break();
     }
     // Only a restore is sure to know that it has gone back.
     if level.is_none() && before > 0 {

@@ -57,7 +57,7 @@ mod hunt {
     use plimsoll_sim::batch::{self, Batch};
     use plimsoll_sim::mutant::Mutant;
     use plimsoll_sim::shrink::shrink_until;
-    use plimsoll_sim::tape::{Lean, Leaning, Tape};
+    use plimsoll_sim::tape::{Bias, Biases, Tape};
     use plimsoll_sim::verdict::Verdict;
     use serde_json::{Value, json};
     use std::fs;
@@ -74,20 +74,20 @@ mod hunt {
     /// Each round shrinks this many of the shortest tapes.
     const SHRUNK_A_ROUND: usize = 4;
 
-    const fn lean(question: &'static str, answer: &'static str, percent: u64) -> Lean {
-        Lean { question, answer, percent }
+    const fn bias(question: &'static str, answer: &'static str, percent: u64) -> Bias {
+        Bias { question, answer, percent }
     }
 
     /// What is drawn more often, for the bugs that few seeds show. Short runs make short tapes.
-    fn leaning(bug: Planted) -> Leaning {
-        let at = |spot| vec![lean("at a tender spot", "yes", 80), lean(", spot", spot, 80), lean("so many", "0", 50)];
-        let with = |fault| vec![lean("incident", fault, 15), lean("plan, file system", "posix", 80)];
-        let in_starts = |fault| vec![lean("start *, interrupted", fault, 50)];
-        let often = |request| vec![lean(", request", request, 40)];
+    fn biases(bug: Planted) -> Biases {
+        let at = |spot| vec![bias("at a tender spot", "yes", 80), bias(", spot", spot, 80), bias("so many", "0", 50)];
+        let with = |fault| vec![bias("incident", fault, 15), bias("plan, file system", "posix", 80)];
+        let in_starts = |fault| vec![bias("start *, interrupted", fault, 50)];
+        let often = |request| vec![bias(", request", request, 40)];
         let parts = match bug {
             Planted::NoTopicsForce => vec![at("(ForceDir, topics"), in_starts("Some(IoError"), with("io error")],
             Planted::NameComesBack => vec![
-                vec![lean(", spot", "(Remove", 40), lean("plan, deletion", "yes", 100)],
+                vec![bias(", spot", "(Remove", 40), bias("plan, deletion", "yes", 100)],
                 at("(ForceDir, topics"),
                 in_starts("Some(PowerLoss"),
                 in_starts("Some(IoError"),
@@ -98,26 +98,26 @@ mod hunt {
             Planted::RunningSlotFirst | Planted::AnchorAlone => {
                 vec![at("(Write, /watermark"), with("power loss"), in_starts("Some(PowerLoss")]
             }
-            Planted::NoPadding => vec![vec![lean("plan, file system", "posix-torn", 90)], at("(Write, .log")],
+            Planted::NoPadding => vec![vec![bias("plan, file system", "posix-torn", 90)], at("(Write, .log")],
             Planted::ValidFrameIsEvidence => {
-                vec![at("(Write, .log"), with("power loss"), vec![lean("bytes", "200", 80)]]
+                vec![at("(Write, .log"), with("power loss"), vec![bias("bytes", "200", 80)]]
             }
             Planted::TailBelieved => vec![
-                vec![lean("copy whole bytes", "0", 90), lean("divided by", "4096", 90), lean("bytes", "200", 80)],
+                vec![bias("copy whole bytes", "0", 90), bias("divided by", "4096", 90), bias("bytes", "200", 80)],
                 at("(Force, .log"),
                 with("io error"),
             ],
-            Planted::NoReserve | Planted::LargeTailCopied => vec![vec![lean("end, then", "a small disk", 90)]],
-            Planted::RepeatAnsweredAtOnce => vec![often("publish with an id"), vec![lean("pause", "Effects(0)", 50)]],
-            Planted::VerifyLikeAStart => vec![vec![lean("tools are audited", "yes", 90)]],
+            Planted::NoReserve | Planted::LargeTailCopied => vec![vec![bias("end, then", "a small disk", 90)]],
+            Planted::RepeatAnsweredAtOnce => vec![often("publish with an id"), vec![bias("pause", "Effects(0)", 50)]],
+            Planted::VerifyLikeAStart => vec![vec![bias("tools are audited", "yes", 90)]],
             Planted::BallastRemovedWhileGrowing => vec![
-                vec![lean("plan, ballast", "8192", 90), lean("pause", "OneIsLate", 60), lean("bytes", "200", 80)],
+                vec![bias("plan, ballast", "8192", 90), bias("pause", "OneIsLate", 60), bias("bytes", "200", 80)],
                 often("publish with an id"),
                 with("full disk"),
             ],
             _ => Vec::new(),
         };
-        [parts.concat(), vec![lean("plan, actions", "30", 60)]].concat()
+        [parts.concat(), vec![bias("plan, actions", "30", 60)]].concat()
     }
 
     struct PlantedBugResult {
@@ -183,7 +183,7 @@ mod hunt {
     /// with the first tape that is short enough.
     #[expect(clippy::disallowed_methods, reason = "the time says when a hunt is given up, and nothing about what is found")]
     fn hunt(bug: Planted, args: &Args, threads: usize) -> Option<(&'static str, u64, Tape)> {
-        let (leaning, mutant) = (leaning(bug), Some(Mutant::Planted(bug)));
+        let (biases, mutant) = (biases(bug), Some(Mutant::Planted(bug)));
         let mut next = args.seed;
         let end = args.seed.saturating_add(args.seeds_max);
         let mut first: Option<(&'static str, u64)> = None;
@@ -196,11 +196,11 @@ mod hunt {
             let batch = Batch { first: next, count: (end - next).min(1000), threads, twice: false, mutant };
             let found_before = failing.len();
             let hunted = |seed| {
-                let found = batch::record_leaning(seed, &leaning, mutant, STEPS_MAX);
+                let found = batch::record_biased(seed, &biases, mutant, STEPS_MAX);
                 let is_clean = found.verdict == Verdict::Clean;
                 // If the seed also fails without the bug, it proves nothing.
                 let is_proof = !is_clean
-                    && batch::record_leaning(seed, &leaning, None, STEPS_MAX).verdict == Verdict::Clean;
+                    && batch::record_biased(seed, &biases, None, STEPS_MAX).verdict == Verdict::Clean;
                 (seed, is_proof.then(|| (found.verdict.promise(), found.tape)))
             };
             batch::in_order(&batch, &hunted, &mut |(seed, found)| {

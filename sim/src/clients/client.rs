@@ -5,7 +5,7 @@ use super::fetch_session::FetchSession;
 use super::member::Member;
 use super::transactor::Transactor;
 use crate::history::call::{
-    Group, LogOp, MemberOp, Membership, Moment, Operation, Outcome, Queue, QueueOp, Reader, Refusal, ShareOp,
+    Group, LogOp, MemberOp, Membership, Moment, Operation, Outcome, Queue, QueueOp, Reader, ReplyError, ShareOp,
 };
 use plimsoll_core::effect::ConnectionId;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -154,7 +154,9 @@ impl Consumer {
                 let Some(span) = delivery.span() else { return };
                 ReadPosition::At(span.end)
             }
-            (LogOp::Read { reader: Reader::Of(_), .. }, Outcome::Refused(Refusal::OutOfRange)) => ReadPosition::Reset,
+            (LogOp::Read { reader: Reader::Of(_), .. }, Outcome::Refused(ReplyError::OutOfRange)) => {
+                ReadPosition::Reset
+            }
             (LogOp::GetCommitted { .. }, Outcome::Done { value: Some(offset), .. }) => {
                 if self.positions.contains_key(&(group, log)) {
                     return;
@@ -191,7 +193,7 @@ impl Consumer {
                 ClientPhase::Joined(members.clone())
             }
             (_, Outcome::Assigned(logs)) => ClientPhase::Assigned(logs.clone()),
-            (_, Outcome::Refused(Refusal::JoinAs(id))) => {
+            (_, Outcome::Refused(ReplyError::JoinAs(id))) => {
                 self.membership = Membership { id: id.clone(), ..Membership::default() };
                 ClientPhase::Outside
             }

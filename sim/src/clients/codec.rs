@@ -1,7 +1,7 @@
 //! What a protocol has to bring.
 
 use crate::feature::Feature;
-use crate::history::call::{LogOp, Operation, Outcome, QueueOp, Refusal, TopicOp};
+use crate::history::call::{LogOp, Operation, Outcome, QueueOp, ReplyError, TopicOp};
 use crate::history::{History, OpenRequest};
 use plimsoll_core::api::Level;
 
@@ -86,26 +86,26 @@ pub(crate) fn is_change(operation: &Operation) -> bool {
 
 /// The outcomes of a request that is answered with one of the broker's own error codes.
 pub(super) fn refused(sent: &OpenRequest, code: &str) -> Option<Vec<Outcome>> {
-    let refusal = match code {
-        "HALTED" => return Some(vec![Outcome::Unknown(Refusal::Ending); sent.call.operations.len()]),
-        "NOT_REPLICATED" => return Some(vec![Outcome::Unknown(Refusal::TooFewCopies); sent.call.operations.len()]),
-        "STOPPING" => Refusal::Ending,
-        "STARTING" => Refusal::UnknownEnd,
-        "DISK_FULL" => Refusal::DiskFull,
-        "OVER_CAPACITY" => Refusal::OverCapacity,
-        "OVER_MEMORY" => Refusal::OverMemory,
-        "QUEUE_FULL" => Refusal::QueueFull,
-        "NO_TOPIC" => Refusal::NoTopic,
-        "BAD_NAME" => Refusal::NeedsPartition,
-        "NOGROUP" => Refusal::NoQueue,
-        "GROUP_BUSY" | "NOT_DELIVERED" | "NOT_RESERVED" | "NO_GROUP" => Refusal::Conflict,
-        "OUT_OF_RANGE" => Refusal::OutOfRange,
-        "DENIED" | "NOPERM" => Refusal::Denied,
-        "CORRUPT" => Refusal::Corrupt,
+    let error = match code {
+        "HALTED" => return Some(vec![Outcome::Unknown(ReplyError::Ending); sent.call.operations.len()]),
+        "NOT_REPLICATED" => return Some(vec![Outcome::Unknown(ReplyError::TooFewCopies); sent.call.operations.len()]),
+        "STOPPING" => ReplyError::Ending,
+        "STARTING" => ReplyError::UnknownEnd,
+        "DISK_FULL" => ReplyError::DiskFull,
+        "OVER_CAPACITY" => ReplyError::OverCapacity,
+        "OVER_MEMORY" => ReplyError::OverMemory,
+        "QUEUE_FULL" => ReplyError::QueueFull,
+        "NO_TOPIC" => ReplyError::NoTopic,
+        "BAD_NAME" => ReplyError::NeedsPartition,
+        "NOGROUP" => ReplyError::NoQueue,
+        "GROUP_BUSY" | "NOT_DELIVERED" | "NOT_RESERVED" | "NO_GROUP" => ReplyError::Conflict,
+        "OUT_OF_RANGE" => ReplyError::OutOfRange,
+        "DENIED" | "NOPERM" => ReplyError::Denied,
+        "CORRUPT" => ReplyError::Corrupt,
         _ => return None,
     };
     // The partitions of a topic are changed one after the other.
     let may_be_partial = sent.call.is_for_topic && !sent.on_logs().any(|(_, op)| op.consumes());
-    let outcome = if may_be_partial { Outcome::Unknown(refusal) } else { Outcome::Refused(refusal) };
+    let outcome = if may_be_partial { Outcome::Unknown(error) } else { Outcome::Refused(error) };
     Some(vec![outcome; sent.call.operations.len()])
 }

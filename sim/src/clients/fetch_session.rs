@@ -10,7 +10,7 @@ pub(crate) struct FetchSession {
     /// 0: there is none.
     id: i64,
     epoch: i64,
-    wanted: BTreeMap<TopicPartition, FetchPosition>,
+    requested: BTreeMap<TopicPartition, FetchPosition>,
     /// What the broker has last said of each partition, unless that was an error.
     ends: BTreeMap<TopicPartition, u64>,
 }
@@ -28,25 +28,25 @@ impl FetchSession {
             *self = FetchSession::default();
         }
         let mut fetch = SessionFetch { id: self.id, epoch: self.epoch, ..SessionFetch::default() };
-        let mut before = std::mem::take(&mut self.wanted);
+        let mut before = std::mem::take(&mut self.requested);
         for operation in &call.operations {
             let Operation::Log(log, LogOp::Read { from, max, reader }) = *operation else { continue };
             let leader_epoch = if let Reader::Follower { leader } = reader { Some(leader) } else { None };
-            let (partition, wanted) = (history.partition_of(log), FetchPosition { from, max, leader_epoch });
-            if before.remove(&partition).as_ref() == Some(&wanted) {
+            let (partition, requested) = (history.partition_of(log), FetchPosition { from, max, leader_epoch });
+            if before.remove(&partition).as_ref() == Some(&requested) {
                 fetch.unchanged.push(log);
             }
             fetch.known_ends.extend(self.ends.get(&partition).map(|end| (log, *end)));
-            self.wanted.insert(partition, wanted);
+            self.requested.insert(partition, requested);
         }
         fetch.forgotten = before.into_keys().collect();
-        self.ends.retain(|partition, _| self.wanted.contains_key(partition));
+        self.ends.retain(|partition, _| self.requested.contains_key(partition));
         self.epoch += 1;
         fetch
     }
 
     /// `received` begins with the response to the session's request, or with a part of it.
-    pub(crate) fn note_response(&mut self, received: &[u8], history: &History) {
+    pub(crate) fn track_response(&mut self, received: &[u8], history: &History) {
         let Some((_, response)) = wire::take(&mut received.to_vec()) else { return };
         self.id = response.int("session");
         for entry in response.list("topics") {

@@ -5,8 +5,8 @@ use super::kafka_groups;
 use super::kafka_outcomes::{content_of, failure};
 use crate::feature::Feature;
 use crate::history::call::{
-    Delivery, Generation, Group, LogOp, MemberOp, Membership, Operation, Outcome, QueueOp, Reader, Refusal, SESSION_MS,
-    ShareOp, TopicOp, TransactionOp, TransactionStep,
+    Delivery, Generation, Group, LogOp, MemberOp, Membership, Operation, Outcome, QueueOp, Reader, ReplyError,
+    SESSION_MS, ShareOp, TopicOp, TransactionOp, TransactionStep,
 };
 use crate::history::log::RecordRule;
 use crate::history::{History, OpenRequest, PublishId};
@@ -283,7 +283,7 @@ fn outcomes(sent: &OpenRequest, history: &History, reply: &Value) -> Option<Vec<
     if let Some(error) = wholes.map(|part| part.int("error")).find(|error| *error != 0) {
         // The client is to repeat a deletion that has met a commit. A part of it is done.
         if matches!(operations[0], Operation::Unsubscribe(_)) && error == COORDINATOR_LOAD_IN_PROGRESS {
-            return Some(vec![Outcome::Unknown(Refusal::Loading)]);
+            return Some(vec![Outcome::Unknown(ReplyError::Loading)]);
         }
         return Some(vec![failure(error, reply)?; operations.len()]);
     }
@@ -292,7 +292,7 @@ fn outcomes(sent: &OpenRequest, history: &History, reply: &Value) -> Option<Vec<
         Operation::Heartbeat(_) | Operation::Share(ShareOp::Heartbeat { .. }) => kafka_groups::heard(reply)?,
         Operation::Log(log, LogOp::GetLeaderEpoch) => match part_for(*log, history, reply) {
             Some(part) if part.int("error") == 0 => Outcome::value(part.int("epoch")),
-            _ => Outcome::Refused(Refusal::NoTopic),
+            _ => Outcome::Refused(ReplyError::NoTopic),
         },
         Operation::Log(_, LogOp::Read { .. }) => return outcomes_of_fetch(sent, history, reply),
         Operation::Log(..) => {

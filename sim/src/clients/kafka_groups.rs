@@ -2,7 +2,7 @@
 
 use super::kafka_outcomes::{content_of, failure};
 use crate::history::call::{
-    Delivery, Group, Heartbeat, LogOp, Operation, Outcome, PartitionId, Partitions, Queue, QueueOp, Refusal,
+    Delivery, Group, Heartbeat, LogOp, Operation, Outcome, PartitionId, Partitions, Queue, QueueOp, ReplyError,
     SESSION_MS, ShareOp, ShareRequest,
 };
 use crate::history::members::JOINS;
@@ -123,7 +123,7 @@ pub(super) fn outcomes_in_session(sent: &OpenRequest, history: &History, reply: 
 
 /// The outcome of an acknowledgement or a reset.
 pub(super) fn changed(sent: &OpenRequest, error: i64, reply: &Value) -> Option<Outcome> {
-    use Refusal::{AnyOf, DiskFull, NoTopic, OverMemory, TooFewCopies};
+    use ReplyError::{AnyOf, DiskFull, NoTopic, OverMemory, TooFewCopies};
     match error {
         0 => Some(Outcome::Done { level: sent.call.level, value: None }),
         KAFKA_STORAGE_ERROR if sent.on_logs().any(|(_, op)| acknowledgement(op).is_some()) => {

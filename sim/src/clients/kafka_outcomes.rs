@@ -1,6 +1,6 @@
 //! What Kafka's records and error codes mean for the history.
 
-use crate::history::call::{Outcome, Refusal};
+use crate::history::call::{Outcome, ReplyError};
 use crate::kafka::codes::*;
 use crate::kafka::records::Record;
 use crate::kafka::wire::Parts;
@@ -15,7 +15,7 @@ pub(super) fn content_of(Record { key, value, headers, .. }: Record) -> Option<M
 }
 
 pub(super) fn failure(error: i64, reply: &Value) -> Option<Outcome> {
-    use Refusal::*;
+    use ReplyError::*;
     Some(Outcome::Refused(match error {
         NOT_LEADER_OR_FOLLOWER => return Some(Outcome::Unknown(AnyOf(&[Ending, UnknownEnd]))),
         NOT_ENOUGH_REPLICAS_AFTER_APPEND | REQUEST_TIMED_OUT => return Some(Outcome::Unknown(TooFewCopies)),

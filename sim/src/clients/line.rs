@@ -4,7 +4,7 @@ use super::codec::{self, Codec, DecodedReply};
 use crate::check::job_states::STATES;
 use crate::feature::Feature;
 use crate::history::call::{
-    Call, Delivery, Group, Limits, LogOp, Operation, Outcome, Queue, QueueOp, RATE_PERIOD_MS, Refusal, TopicOp,
+    Call, Delivery, Group, Limits, LogOp, Operation, Outcome, Queue, QueueOp, RATE_PERIOD_MS, ReplyError, TopicOp,
     TransactionOp,
 };
 use crate::history::log::{CAPACITY_BYTES, RETAIN_BYTES, RETAIN_MS, Retention, TopicPlan};
@@ -239,23 +239,23 @@ fn outcomes(sent: &OpenRequest, reply: &str, history: &History) -> Option<Vec<Ou
         if let Operation::Log(_, LogOp::Queue(queue, op)) = sent.call.operations[0] { Some((queue, op)) } else { None };
     let is_cancel = matches!(on_queue, Some((_, QueueOp::Cancel { .. } | QueueOp::Promote { .. })));
     let outcome = match words[..] {
-        ["ERR", "STARTING", ..] if is_abort => Outcome::Refused(Refusal::Loading),
-        ["ERR", "NO_COPIES", ..] if is_abort => Outcome::Unknown(Refusal::TooFewCopies),
-        ["ERR", "NO_COPIES", ..] if is_cancel => Outcome::Refused(Refusal::TooFewCopies),
+        ["ERR", "STARTING", ..] if is_abort => Outcome::Refused(ReplyError::Loading),
+        ["ERR", "NO_COPIES", ..] if is_abort => Outcome::Unknown(ReplyError::TooFewCopies),
+        ["ERR", "NO_COPIES", ..] if is_cancel => Outcome::Refused(ReplyError::TooFewCopies),
         ["ERR", "NO_COPIES", ..] if needs_copies => {
-            return Some(vec![Outcome::Refused(Refusal::TooFewCopies); sent.call.operations.len()]);
+            return Some(vec![Outcome::Refused(ReplyError::TooFewCopies); sent.call.operations.len()]);
         }
         ["ERR", "NOT_REPLICATED", ..] if !is_abort && !needs_copies && !codec::is_change(&sent.call.operations[0]) => {
             return None;
         }
-        ["ERR", "BAD_REQUEST", ..] if reply.contains("has this id") => Outcome::Refused(Refusal::UsedId),
+        ["ERR", "BAD_REQUEST", ..] if reply.contains("has this id") => Outcome::Refused(ReplyError::UsedId),
         ["ERR", code, ..] => return codec::refused(sent, code),
         _ if let Some((queue, QueueOp::GetState { .. })) = on_queue => state_of_job(queue, reply)?,
         ["COMMITTED", _, ref results @ ..] => {
             return results.iter().filter(|word| !word.starts_with("partitions=")).map(numbered).collect();
         }
         ["MSGX" | "GAP" | "FROM" | "END", ..] => Outcome::Delivered(delivery(reply)?),
-        ["CONFIRMED" | "CANCELLED" | "PROMOTED" | "KAFKAABORTED", "0", ..] => Outcome::Refused(Refusal::Conflict),
+        ["CONFIRMED" | "CANCELLED" | "PROMOTED" | "KAFKAABORTED", "0", ..] => Outcome::Refused(ReplyError::Conflict),
         ["KAFKAABORTED" | "PROMOTED", "1"] | ["REJECTED", _] => Outcome::DONE,
         ["OK" | "ACKED" | "SOUGHT" | "PURGED" | "CONFIRMED" | "CANCELLED" | "RETRIED", value, ..] => numbered(&value)?,
         ["CREATED" | "ALTERED" | "DELETED" | "OPENED" | "CONFIGURED" | "ABORTED" | "PAUSED" | "RESUMED", ..] => {
@@ -269,7 +269,7 @@ fn outcomes(sent: &OpenRequest, reply: &str, history: &History) -> Option<Vec<Ou
 /// The first line for this queue. It has none for the retry of another one.
 fn state_of_job(queue: Queue, reply: &str) -> Option<Outcome> {
     let Some((_, rest)) = reply.split_once(&format!(" queue={} state=", queue.escaped())) else {
-        return Some(Outcome::Refused(Refusal::Conflict));
+        return Some(Outcome::Refused(ReplyError::Conflict));
     };
     let state = STATES.iter().position(|state| rest.starts_with(state))?;
     Some(Outcome::Done { level: Level::Durable, value: Some(state as i64) })
@@ -287,7 +287,7 @@ fn by_partition(outcome: Outcome, words: &[&str], count: usize) -> Option<Vec<Ou
     let mut outcomes = vec![outcome; count];
     for (outcome, offset) in outcomes.iter_mut().zip(field("offsets=").unwrap_or_default().split(',')) {
         if offset == "-" {
-            *outcome = Outcome::Refused(Refusal::NoQueue);
+            *outcome = Outcome::Refused(ReplyError::NoQueue);
         }
     }
     Some(outcomes)

@@ -1,6 +1,6 @@
 //! A member of Kafka's consumer protocol. It uses the same group as the classic members, so that changes its protocol.
 
-use crate::history::call::{Heartbeat, Membership, Outcome, Partitions, Refusal, Subscription};
+use crate::history::call::{Heartbeat, Membership, Outcome, Partitions, ReplyError, Subscription};
 use crate::history::members::JOINS;
 
 /// It outlives connections, restarts and takeovers, and learns only from a refusal that it was evicted.
@@ -37,7 +37,7 @@ impl Member {
                     self.assignment.clone_from(assignment);
                 }
             }
-            Outcome::Refused(Refusal::Rejoin | Refusal::JoinAs(_)) => self.give_up(),
+            Outcome::Refused(ReplyError::Rejoin | ReplyError::JoinAs(_)) => self.give_up(),
             _ => {}
         }
     }

@@ -4,7 +4,7 @@
 use super::codec::{self, Codec, DecodedReply};
 use super::resp::{self, Reply};
 use crate::feature::Feature;
-use crate::history::call::{Delivery, LogOp, Operation, Outcome, QueueOp, Refusal, TopicOp};
+use crate::history::call::{Delivery, LogOp, Operation, Outcome, QueueOp, ReplyError, TopicOp};
 use crate::history::{History, OpenRequest};
 use crate::stored::image::MessageContent;
 
@@ -102,10 +102,10 @@ fn outcomes(sent: &OpenRequest, replies: &[Reply]) -> Option<Vec<Outcome>> {
             return Some(vec![Outcome::DONE]);
         }
         if error.is("-NOT_REPLICATED ") {
-            return Some(vec![Outcome::Unknown(Refusal::TooFewCopies); sent.call.operations.len()]);
+            return Some(vec![Outcome::Unknown(ReplyError::TooFewCopies); sent.call.operations.len()]);
         }
         if line.contains("NO_COPIES ") {
-            return Some(vec![Outcome::Refused(Refusal::TooFewCopies); sent.call.operations.len()]);
+            return Some(vec![Outcome::Refused(ReplyError::TooFewCopies); sent.call.operations.len()]);
         }
         // Redis has no code for this.
         if error.is("-ERR The XGROUP subcommand requires") {
@@ -120,7 +120,7 @@ fn outcomes(sent: &OpenRequest, replies: &[Reply]) -> Option<Vec<Outcome>> {
 
 fn outcome(operation: &Operation, sent: &OpenRequest, reply: &Reply) -> Option<Outcome> {
     let Operation::Log(_, op) = operation else {
-        return Some(if reply.is(":1") { Outcome::DONE } else { Outcome::Refused(Refusal::NoTopic) });
+        return Some(if reply.is(":1") { Outcome::DONE } else { Outcome::Refused(ReplyError::NoTopic) });
     };
     let of_stream = || reply.items().first().map_or(Some(Vec::new()), |stream| entries(stream.items().get(1)?));
     let unordered = |messages| Outcome::Delivered(Delivery { messages, ..Delivery::default() });
@@ -133,7 +133,7 @@ fn outcome(operation: &Operation, sent: &OpenRequest, reply: &Reply) -> Option<O
         LogOp::Queue(_, QueueOp::Reserve { .. } | QueueOp::Take { .. }) => unordered(of_stream()?),
         LogOp::Queue(_, QueueOp::Claim { ids_from: Some(_), .. }) => unordered(entries(reply)?),
         LogOp::Queue(_, QueueOp::Claim { .. }) => unordered(entries(reply.items().get(1)?)?),
-        LogOp::Queue(_, QueueOp::Confirm { .. }) if reply.is(":0") => Outcome::Refused(Refusal::Conflict),
+        LogOp::Queue(_, QueueOp::Confirm { .. }) if reply.is(":0") => Outcome::Refused(ReplyError::Conflict),
         _ => Outcome::Done { level: sent.call.level, value: None },
     })
 }

@@ -3,7 +3,7 @@
 use super::actions::Actor;
 use super::client::Consumer;
 use crate::history::call::{
-    Call, LogOp, Membership, Operation, Outcome, Queue, QueueOp, Refusal, ShareOp, ShareRequest,
+    Call, LogOp, Membership, Operation, Outcome, Queue, QueueOp, ReplyError, ShareOp, ShareRequest,
 };
 use crate::history::members::{JOINS, LEAVES};
 use crate::history::register::Cell;
@@ -11,7 +11,7 @@ use crate::history::register::Cell;
 impl Consumer {
     /// After an error of the whole request it can't know the epoch, and opens a new session.
     pub(crate) fn answered_in_session(&mut self, request: &ShareRequest, outcomes: &[Outcome]) {
-        let has_failed = |outcome: &Outcome| outcome.refusal().is_some_and(|it| *it != Refusal::Conflict);
+        let has_failed = |outcome: &Outcome| outcome.error().is_some_and(|it| *it != ReplyError::Conflict);
         if !request.is_wrong && outcomes.iter().all(has_failed) {
             self.share_sessions.remove(&request.queue);
         }
@@ -86,8 +86,8 @@ impl Actor<'_> {
     pub(crate) fn in_share_session(&mut self, queue: Queue, operations: Vec<Operation>) -> Call {
         let session = self.client.consumer.share_sessions.entry(queue).or_default();
         let reserves = operations.iter().filter(|it| matches!(it, Operation::Log(_, op) if op.consumes()));
-        let wanted: Vec<usize> = reserves.filter_map(Operation::log).collect();
-        let before = if wanted.is_empty() { Vec::new() } else { std::mem::replace(&mut session.logs, wanted) };
+        let requested: Vec<usize> = reserves.filter_map(Operation::log).collect();
+        let before = if requested.is_empty() { Vec::new() } else { std::mem::replace(&mut session.logs, requested) };
         let (unchanged, forgotten) = before.into_iter().partition(|log| session.logs.contains(log));
         let (member, epoch) = (self.client.name, session.epoch);
         session.epoch += 1;

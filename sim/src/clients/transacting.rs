@@ -58,8 +58,8 @@ impl Actor<'_> {
         match self.dice.weighted("step", &steps) {
             "produce" => self.plan_batch(producer)?,
             "offset" => self.plan_offset(producer)?,
-            "commit" => self.plan(open?, TransactionStep::Commit),
-            _ => self.plan(open?, TransactionStep::Abort),
+            "commit" => self.plan_request(open?, TransactionStep::Commit),
+            _ => self.plan_request(open?, TransactionStep::Abort),
         }
         Some(())
     }
@@ -68,7 +68,7 @@ impl Actor<'_> {
         let log = self.log()?;
         let transaction = self.open_transaction(producer);
         if !self.history.logs_of_transaction(transaction).contains(&log) {
-            self.plan(transaction, TransactionStep::AddLog(log));
+            self.plan_request(transaction, TransactionStep::AddLog(log));
         }
         let batch = match self.take_sequence_back(producer, transaction, log) {
             Some(batch) => batch,
@@ -110,8 +110,8 @@ impl Actor<'_> {
         let member = owns.then(|| self.client.member.membership.clone()).or(member);
         let group = if member.is_some() { Group::Members } else { Group::Assigned };
         let next = self.client.position(group, log).unwrap_or_else(|| self.offset(log));
-        self.plan(transaction, TransactionStep::AddGroup(group));
-        self.plan(transaction, TransactionStep::Stage(StagedOffset { log, group, next }, member));
+        self.plan_request(transaction, TransactionStep::AddGroup(group));
+        self.plan_request(transaction, TransactionStep::Stage(StagedOffset { log, group, next }, member));
         Some(())
     }
 
@@ -119,7 +119,7 @@ impl Actor<'_> {
         *self.client.transactor.transaction.get_or_insert_with(|| self.history.begin_transaction(producer))
     }
 
-    fn plan(&mut self, transaction: usize, step: TransactionStep) {
+    fn plan_request(&mut self, transaction: usize, step: TransactionStep) {
         self.client.transactor.planned.push_back(Operation::Transaction(TransactionOp::Step(transaction, step)));
     }
 

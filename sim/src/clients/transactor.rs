@@ -1,7 +1,7 @@
 //! What a transactional producer remembers. Like Kafka's clients it sends one step at a time, and repeats that until it
 //! succeeds, also on a new connection or to a new broker. It learns only from a refusal that it is a zombie.
 
-use crate::history::call::{LogOp, Operation, Outcome, Refusal, TransactionOp, TransactionStep};
+use crate::history::call::{LogOp, Operation, Outcome, ReplyError, TransactionOp, TransactionStep};
 use crate::history::{History, PublishId};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -32,7 +32,7 @@ impl Transactor {
 
     /// The outcome of the step that it awaits.
     pub(crate) fn answered(&mut self, outcome: &Outcome) {
-        match outcome.refusal() {
+        match outcome.error() {
             None => match self.planned.pop_front() {
                 Some(Operation::Transaction(TransactionOp::Init { producer, .. })) => self.producer = Some(producer),
                 Some(Operation::Transaction(TransactionOp::Step(
@@ -43,7 +43,7 @@ impl Transactor {
                 }
                 _ => {}
             },
-            Some(Refusal::AnyOf(_) | Refusal::Ending | Refusal::Loading | Refusal::TooFewCopies) => {}
+            Some(ReplyError::AnyOf(_) | ReplyError::Ending | ReplyError::Loading | ReplyError::TooFewCopies) => {}
             Some(_) => self.give_up(),
         }
     }

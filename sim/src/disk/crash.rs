@@ -257,8 +257,8 @@ impl SimDisk {
         let keep = match self.options.profile.names {
             Names::Independent if alphabet == Alphabet::Wide && journal.len() > 1 => {
                 let styles = ["all kept", "each by itself", "all lost"];
-                let asked = format_args!("{} unforced operations on names", journal.len());
-                match pick(choices, styles.len(), asked, &|picked| styles[picked].to_owned()) {
+                let question = format_args!("{} unforced operations on names", journal.len());
+                match pick(choices, styles.len(), question, &|picked| styles[picked].to_owned()) {
                     0 => SurvivingOperations::Until(u64::MAX),
                     1 => SurvivingOperations::Each,
                     _ => SurvivingOperations::Until(0),
@@ -266,8 +266,8 @@ impl SimDisk {
             }
             Names::Independent => SurvivingOperations::Each,
             Names::Queue | Names::QueueByInode => {
-                let asked = format_args!("the journal of {} operations on names", journal.len());
-                let lost = pick(choices, journal.len() + 1, asked, &|lost| format!("the last {lost} lost"));
+                let question = format_args!("the journal of {} operations on names", journal.len());
+                let lost = pick(choices, journal.len() + 1, question, &|lost| format!("the last {lost} lost"));
                 SurvivingOperations::Until((journal.len() - lost).checked_sub(1).map_or(0, |last| journal[last]))
             }
         };
@@ -306,8 +306,8 @@ impl SimDisk {
         let bytes = |length: u64| format!("{length} bytes");
         let survived = match alphabet {
             Alphabet::Fixed => {
-                let asked = format_args!("length of {path}");
-                lengths[pick(choices, lengths.len(), asked, &|picked| bytes(lengths[picked].length))]
+                let question = format_args!("length of {path}");
+                lengths[pick(choices, lengths.len(), question, &|picked| bytes(lengths[picked].length))]
             }
             Alphabet::Wide => file.any_length(profile, floor, &mut |n| {
                 pick(choices, n, format_args!("length of {path}"), &|away| format!("{away} back from the newest"))
@@ -321,12 +321,12 @@ impl SimDisk {
         let mut sectors = Vec::with_capacity(dirty.len());
         for (at, index) in dirty.iter().copied().enumerate() {
             let options = self.sector_options(file, index, survived, alphabet);
-            let asked = format_args!("sector {index} of {path}");
-            let option = &options[style.next(choices, asked, at, &options)];
+            let question = format_args!("sector {index} of {path}");
+            let option = &options[style.next(choices, question, at, &options)];
             let mut content = option.content.clone();
             if alphabet == Alphabet::Wide && option.fate == SectorFate::Garbage {
-                let asked = format_args!("garbage in sector {index} of {path}");
-                let pattern = pick(choices, 1 << 16, asked, &|pattern| format!("pattern {pattern}"));
+                let question = format_args!("garbage in sector {index} of {path}");
+                let pattern = pick(choices, 1 << 16, question, &|pattern| format!("pattern {pattern}"));
                 content = File::regarble(profile, unit, index, survived.length, option, pattern as u64).or(content);
             }
             sectors.push((index, content));
@@ -428,8 +428,8 @@ impl NamesWalk<'_, '_> {
                 }
                 _ => {
                     let here = LazyPath { dirs: &self.names.dirs, ino };
-                    let asked = format_args!("{}", LazyChange { dir: here, change: &op.change });
-                    pick(self.choices, 2, asked, &|picked| ["kept", "lost"][picked].to_owned()) == 0
+                    let question = format_args!("{}", LazyChange { dir: here, change: &op.change });
+                    pick(self.choices, 2, question, &|picked| ["kept", "lost"][picked].to_owned()) == 0
                 }
             };
             if kept && keeps_length && matches!(op.change, NameChange::Rename { replaces: true, .. }) {
@@ -466,8 +466,8 @@ impl Style {
             1 => Style::Each,
             2 => Style::Same(SectorFate::Old),
             3 => {
-                let asked = format_args!("new sectors of {path}");
-                let lost = pick(choices, dirty + 1, asked, &|lost| format!("all but the last {lost}"));
+                let question = format_args!("new sectors of {path}");
+                let lost = pick(choices, dirty + 1, question, &|lost| format!("all but the last {lost}"));
                 Style::PrefixNew(dirty - lost)
             }
             _ => Style::Runs(SectorFate::New),
@@ -477,12 +477,12 @@ impl Style {
     fn next(
         &mut self,
         choices: &mut dyn Choices,
-        asked: fmt::Arguments<'_>,
+        question: fmt::Arguments<'_>,
         at: usize,
         options: &[SectorOption],
     ) -> usize {
         let of_fate = |fate| options.iter().position(|option| option.fate == fate).unwrap_or(0);
-        let mut one_by_one = || pick(choices, options.len(), asked, &|picked| options[picked].fate.describe());
+        let mut one_by_one = || pick(choices, options.len(), question, &|picked| options[picked].fate.describe());
         match self {
             Style::Same(fate) => of_fate(*fate),
             Style::Each => one_by_one(),
@@ -490,9 +490,9 @@ impl Style {
             Style::Runs(fate) => {
                 // A run continues in three cases of four.
                 let again = ["as the one before", "as the one before", "as the one before", "another"];
-                if pick(choices, again.len(), asked, &|picked| again[picked].to_owned()) == 3 {
+                if pick(choices, again.len(), question, &|picked| again[picked].to_owned()) == 3 {
                     *fate =
-                        options[pick(choices, options.len(), asked, &|picked| options[picked].fate.describe())].fate;
+                        options[pick(choices, options.len(), question, &|picked| options[picked].fate.describe())].fate;
                 }
                 of_fate(*fate)
             }

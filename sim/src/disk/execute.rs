@@ -169,10 +169,10 @@ impl SimDisk {
         };
         let unit = self.unit();
         let mut put = |disk: &mut SimDisk, position: u64, bytes: &[u8]| {
-            let wanted = part.min(bytes.len() as u64);
-            let fits = disk.fits(ino, position, wanted);
+            let requested = part.min(bytes.len() as u64);
+            let fits = disk.fits(ino, position, requested);
             disk.write(ino, seq, position, &bytes[..fits as usize]);
-            if fits < wanted {
+            if fits < requested {
                 failed = Some(failure(IoErrorKind::NoSpace, "no space left for", effect));
             }
         };
@@ -258,14 +258,14 @@ impl SimDisk {
     /// Commits the names of one file or directory and of the directories above it, because without them it could not be found.
     /// Also commits all entries of the directories that `entries_of` names.
     fn commit_names_of(&mut self, ino: Ino, entries_of: impl Fn(Ino) -> bool) {
-        let mut wanted = BTreeSet::from([ino]);
+        let mut requested = BTreeSet::from([ino]);
         // A directory never moves. So it always has a higher number than the directory above it.
         for dir in self.dirty_dirs.iter().rev() {
-            if self.dirs[dir].journal().iter().any(|op| wanted.contains(&op.change.ino())) {
-                wanted.insert(*dir);
+            if self.dirs[dir].journal().iter().any(|op| requested.contains(&op.change.ino())) {
+                requested.insert(*dir);
             }
         }
-        self.commit_names(|of, op| entries_of(of) || (op.change.names() && wanted.contains(&op.change.ino())));
+        self.commit_names(|of, op| entries_of(of) || (op.change.names() && requested.contains(&op.change.ino())));
     }
 
     /// The number of the operation that created the file, if that is not durable.

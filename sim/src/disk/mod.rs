@@ -306,8 +306,8 @@ impl SimDisk {
             let Some(ino) = self.handles.get(&file).map(|handle| handle.ino) else { continue };
             let parts = [0, bytes.len() / 2, bytes.len().saturating_sub(1)];
             let path = LazyPath { dirs: &self.dirs, ino };
-            let asked = format_args!("write in progress to {path} at {position}");
-            let done = parts[pick(choices, parts.len(), asked, &|picked| format!("{} bytes done", parts[picked]))];
+            let question = format_args!("write in progress to {path} at {position}");
+            let done = parts[pick(choices, parts.len(), question, &|picked| format!("{} bytes done", parts[picked]))];
             let fits = self.fits(ino, position, done as u64);
             self.write(ino, seq, position, &bytes[..fits as usize]);
         }

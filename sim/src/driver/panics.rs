@@ -20,7 +20,7 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
 }
 
 /// For a panic hook: whether [`catch`] will report this panic. If so, its file and line are kept for that.
-pub(crate) fn note(info: &PanicHookInfo<'_>) -> bool {
+pub(crate) fn record_panic(info: &PanicHookInfo<'_>) -> bool {
     let is_catching = IS_CATCHING.get();
     if is_catching {
         PLACE.set(info.location().map_or_else(String::new, |place| format!("{}:{}", place.file(), place.line())));

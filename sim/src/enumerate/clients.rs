@@ -10,7 +10,7 @@ use crate::clients::{self, codec_of};
 use crate::disk::{SimDisk, StateHash};
 use crate::excuse::Excuse;
 use crate::history::History;
-use crate::history::call::{Call, Moment, Outcome, Refusal};
+use crate::history::call::{Call, Moment, Outcome, ReplyError};
 use crate::history::log::{RETAIN_MS, Retention};
 use crate::promise::{Broken, Check, broken};
 use plimsoll_core::api::Level;
@@ -45,7 +45,7 @@ impl Clients {
 
     pub(super) fn clock_shows(&mut self, now: Now) {
         (self.history.now_ns, self.history.wall_ms) = (now.monotonic_ns, now.wall_ms);
-        self.history.note_clock(now.wall_ms);
+        self.history.record_clock(now.wall_ms);
     }
 
     /// Returns the bytes of the request.
@@ -68,7 +68,7 @@ impl Clients {
             requests::answered(&mut self.history, disks, &sent, &outcomes)?;
             let outcome = outcomes.swap_remove(0);
             // The checkers allow refusals that clients cause each other. A workload says where it has one.
-            let is_refused = !matches!(outcome.refusal(), None | Some(Refusal::Ending | Refusal::OverCapacity));
+            let is_refused = !matches!(outcome.error(), None | Some(ReplyError::Ending | ReplyError::OverCapacity));
             if is_refused != self.futile.remove(&moment) {
                 return broken("P14", format!("{operation:?} is answered {outcome:?}"));
             }

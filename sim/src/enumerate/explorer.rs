@@ -164,8 +164,8 @@ impl Observer for Explorer<'_, '_> {
                 continue;
             }
             self.counters().crash_points.fetch_add(1, Relaxed);
-            if let Err(sentence) = self.crashes(disk, subset, clients, machine.process.ready) {
-                self.search.too_many.lock().expect("no thread panics").get_or_insert(sentence);
+            if let Err(message) = self.crashes(disk, subset, clients, machine.process.ready) {
+                self.search.too_many.lock().expect("no thread panics").get_or_insert(message);
                 self.search.stop.store(true, Relaxed);
             }
         }

@@ -278,8 +278,8 @@ impl<'a> Search<'a> {
                 });
             }
         });
-        if let Some(sentence) = self.too_many.lock().expect("no thread panics").take() {
-            return Err(format!("workload {}: {sentence}", self.workload.name));
+        if let Some(message) = self.too_many.lock().expect("no thread panics").take() {
+            return Err(format!("workload {}: {message}", self.workload.name));
         }
         Ok(Findings {
             tallies: self.depths.iter().map(DepthResult::tally).collect(),

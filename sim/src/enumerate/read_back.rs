@@ -137,11 +137,11 @@ impl ReadBack<'_> {
             }
         }
         let publish = LogOp::publish(self.clients.new_batch(log, &["new"]));
-        if self.on_log(log, publish.clone())?.refusal().is_none() {
+        if self.on_log(log, publish.clone())?.error().is_none() {
             return Ok(());
         }
         self.on_log(log, LogOp::Purge { before: self.clients.history.logs[log].durable_end(Moment::MAX) })?;
-        match self.on_log(log, publish)?.refusal() {
+        match self.on_log(log, publish)?.error() {
             Some(_) => broken("P12", "everything was purged, and there is no room for a message"),
             None => Ok(()),
         }

@@ -51,7 +51,7 @@ fn bytes_of_deletions(disk: &SimDisk) -> u64 {
 
 impl World {
     pub(super) fn age(&mut self) -> Flow {
-        self.note(format_args!("weeks begin to pass"));
+        self.add_step(format_args!("weeks begin to pass"));
         self.lower_levels();
         self.stop()?;
         self.machine.config.kafka_group_expiry_ms = 2 * DAY_MS;
@@ -87,7 +87,7 @@ impl World {
                 return fail("P22", format!("the same things are alive, and the broker grows: {weeks:?}"));
             }
         }
-        self.note(format_args!("the peaks of the weeks: {weeks:?}"));
+        self.add_step(format_args!("the peaks of the weeks: {weeks:?}"));
         Ok(())
     }
 
@@ -110,7 +110,7 @@ impl World {
             });
         }
         let files = self.disk().tree().into_iter().filter_map(|(path, file)| Some((path, file?.len())));
-        self.note(format_args!("the files after a week: {:?}", Vec::from_iter(files)));
+        self.add_step(format_args!("the files after a week: {:?}", Vec::from_iter(files)));
         Ok(ResourceUsage::peak(&days))
     }
 

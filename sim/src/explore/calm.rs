@@ -7,7 +7,7 @@ use crate::check::{queues, space};
 use crate::clients::{KAFKA, LINE, REDIS};
 use crate::excuse::Excuse;
 use crate::feature::Feature;
-use crate::history::call::{Call, Group, LogOp, Operation, Outcome, Queue, QueueOp, Reader, Refusal};
+use crate::history::call::{Call, Group, LogOp, Operation, Outcome, Queue, QueueOp, Reader, ReplyError};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE};
 use crate::kafka::wire;
@@ -20,7 +20,7 @@ use serde_json::json;
 
 impl World {
     pub(super) fn calm(&mut self) -> Flow {
-        self.note(format_args!("the faults stop"));
+        self.add_step(format_args!("the faults stop"));
         (self.dice.scope, self.is_calm) = ("calm".into(), true);
         self.recover_fully()?;
         self.disconnect_all();
@@ -173,7 +173,7 @@ impl World {
         let mut outcome = Outcome::DONE;
         self.eventually(|world| {
             outcome = world.ask_with_memory(client, call)?;
-            Ok(outcome.refusal().map(|refusal| format!("{:?} is refused: {refusal:?}", call.operations)))
+            Ok(outcome.error().map(|error| format!("{:?} is refused: {error:?}", call.operations)))
         })?;
         Ok(outcome)
     }
@@ -182,14 +182,14 @@ impl World {
     /// this request: the consumers that exist must go on without that help.
     fn ask_with_memory(&mut self, client: usize, call: &Call) -> Flow<Outcome> {
         let outcome = self.ask(client, call.clone())?;
-        let lacks_memory = match outcome.refusal() {
-            Some(Refusal::AnyOf(all)) => all.contains(&Refusal::OverMemory) && self.process.lacked_memory,
-            refusal => refusal == Some(&Refusal::OverMemory),
+        let lacks_memory = match outcome.error() {
+            Some(ReplyError::AnyOf(all)) => all.contains(&ReplyError::OverMemory) && self.process.lacked_memory,
+            error => error == Some(&ReplyError::OverMemory),
         };
         if !lacks_memory || !call.operations.iter().any(|operation| self.is_addition(operation)) {
             return Ok(outcome);
         }
-        self.note(format_args!("the operator raises the memory for an addition"));
+        self.add_step(format_args!("the operator raises the memory for an addition"));
         self.machine.config.memory_bytes *= 2;
         self.machine.reconfigure();
         let outcome = self.ask(client, call.clone())?;

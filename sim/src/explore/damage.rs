@@ -109,7 +109,7 @@ impl World {
                 let count = BATCH_MESSAGES_MAX.max(batch.map_or(0, |batch| batch.messages.len() as u64));
                 let hit = before.messages.range(first..first + count).map(|(offset, _)| *offset);
                 known.destroyed.extend(hit.filter(|offset| !healable.contains_key(offset)));
-                self.history.note_damaged_segment(log);
+                self.history.record_damaged_segment(log);
                 if !is_one_bit && before.markers.contains(&first) {
                     self.history
                         .may_lose_outcomes(|history, number| history.logs_of_transaction(number).contains(&log));
@@ -194,7 +194,7 @@ impl World {
 
     /// A segment of this log is damaged.
     pub(super) fn recover_from_damage(&mut self, log: usize) -> Flow {
-        self.history.note_damaged_segment(log);
+        self.history.record_damaged_segment(log);
         self.heal_or_repair(log)
     }
 
@@ -323,7 +323,7 @@ impl World {
         if !is_one_bit {
             positions.push(second_position(&path, &file, position));
         }
-        self.note(format_args!("{}: {path} has flipped bits at {positions:?}", self.machine.name_of(place)));
+        self.add_step(format_args!("{}: {path} has flipped bits at {positions:?}", self.machine.name_of(place)));
         self.history.meetings.struck(self.history.logs[log].topic, Hazard::Damage);
         self.history.count("files damaged");
         self.history.damage.add(place, &path);
@@ -337,7 +337,7 @@ impl World {
     /// `plimsoll repair --in-place` on the primary, with all copies.
     pub(super) fn repair(&mut self) -> Flow {
         self.members_may_rejoin();
-        self.history.note_break();
+        self.history.record_break();
         self.make_room();
         let (primary, copies) = (self.primary(), self.other_places());
         if let Some(effects) =
@@ -348,7 +348,7 @@ impl World {
         }
         let repaired = self.machine.repair(primary, &copies, u64::MAX);
         self.clear_away_process();
-        self.note(format_args!("a repair: {repaired:?}"));
+        self.add_step(format_args!("a repair: {repaired:?}"));
         self.restart_followers(Excuse::DestroyedRecord);
         self.history.excuses.check("P7");
         match repaired {

@@ -25,12 +25,12 @@ impl World {
             _ => put_rest_back(&folder, &mut disk, earlier),
         };
         let Some(damage) = damaged else { return Ok(()) };
-        self.note(format_args!("DAMAGE: {damage}"));
+        self.add_step(format_args!("DAMAGE: {damage}"));
         self.history.excuses.check("P7");
         let mut machine = self.second_machine(disk.clone());
         machine.start();
         if machine.run_until(Machine::is_ready) {
-            self.history.note_clock(machine.now.wall_ms);
+            self.history.record_clock(machine.now.wall_ms);
             let survival = Survival { promise: Some("P7"), ..Survival::DURABLE };
             survival::started(&mut self.history, machine.disk(CopyId(0)), survival)?;
             return Ok(());

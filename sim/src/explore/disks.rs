@@ -28,14 +28,14 @@ impl World {
     }
 
     /// The broker finds out only at its next attempt that there is room again.
-    pub(super) fn note_full_disk(&mut self) {
+    pub(super) fn record_full_disk(&mut self) {
         if self.is_disk_full() {
             self.process.full_until_ns = self.now_ns() + 2 * self.machine.config.disk_full_retry_ms * MILLIS;
         }
         if self.now_ns() < self.process.full_until_ns {
-            self.history.note_full_disk();
+            self.history.record_full_disk();
         } else {
-            self.history.process.lacks_room = false;
+            self.history.process.lacks_space = false;
         }
     }
 
@@ -154,7 +154,7 @@ impl World {
     }
 
     /// Call this when a broker is ready, and has not made any copy anew yet.
-    pub(super) fn note_disks_chosen_in_vain(&mut self) {
+    pub(super) fn record_disks_chosen_in_vain(&mut self) {
         let Copies { stranded, chosen_in_vain, .. } = &mut self.copies;
         chosen_in_vain.retain(|disk| stranded.iter().any(|(home, _)| home == disk));
         for (home, _) in stranded {
@@ -310,7 +310,7 @@ impl World {
         }
         let mut history = self.history.clone();
         history.sole_member = None;
-        history.note_clock(alone.now.wall_ms);
+        history.record_clock(alone.now.wall_ms);
         history
             .transactions
             .extend(self.history.open.values().map(|it| it.call.clone()).filter(|it| it.is_transaction));

@@ -21,7 +21,7 @@ impl World {
     pub(super) fn execute(&mut self, runnable: (CopyId, EffectId)) -> Flow {
         let (place, kind) = (runnable.0, self.machine.kind_of(runnable));
         self.show(runnable, kind);
-        self.note_lack_of_room();
+        self.record_lack_of_space();
         let Some(kind) = kind else {
             self.machine.execute(runnable);
             return self.observe();
@@ -111,7 +111,7 @@ impl World {
         }
         if kind == EffectKind::Write {
             let disk = self.machine.disk(self.primary());
-            removal::note_written_start(&mut self.history, path, disk);
+            removal::record_written_start(&mut self.history, path, disk);
         }
         match error {
             None => Ok(effects::succeeded(&self.history, &self.machine.config, effect, self.disk())?),
@@ -142,7 +142,7 @@ impl World {
         };
         if error != IoErrorKind::Other {
             // No ballast helps against that.
-            (self.history.process.was_full, self.history.process.lacks_room) = (true, true);
+            (self.history.process.was_full, self.history.process.lacks_space) = (true, true);
             self.process.full_until_ns = self.now_ns() + 2 * self.machine.config.disk_full_retry_ms * MILLIS;
         }
         if error != IoErrorKind::NoSpace {
@@ -152,7 +152,7 @@ impl World {
     }
 
     /// The space of the ballast is for acknowledgements, so only its end allows their refusal (P11).
-    fn note_lack_of_room(&mut self) {
+    fn record_lack_of_space(&mut self) {
         if !self.history.process.was_full || self.process.ready.is_none() {
             return;
         }
@@ -160,7 +160,7 @@ impl World {
         let Some(capacity) = disk.options().capacity_bytes else { return };
         let room = capacity.saturating_sub(disk.used_bytes() - disk.allocated_bytes(layout::BALLAST));
         // The largest write for an acknowledgement is the watermark file of a new log.
-        self.history.process.lacks_room |= room < 8192;
+        self.history.process.lacks_space |= room < 8192;
     }
 
     fn show(&mut self, effect: (CopyId, EffectId), kind: Option<EffectKind>) {

@@ -82,11 +82,11 @@ impl World {
         let (mut all_wanted, mut all_owned) = (Partitions::new(), Vec::<&PartitionId>::new());
         for client in ALL_KAFKA.map(|number| &self.clients[number]) {
             let logs = client.member.subscription.topics.iter().flat_map(|topic| &self.history.topics[*topic].logs);
-            let wanted: Partitions = logs.map(|log| self.history.id_of(*log)).collect();
-            if !client.member.has_joined() || !client.member.owned.is_subset(&wanted) {
+            let requested: Partitions = logs.map(|log| self.history.id_of(*log)).collect();
+            if !client.member.has_joined() || !client.member.owned.is_subset(&requested) {
                 return Some(format!("{} is no member, or has partitions that it does not want", client.name));
             }
-            all_wanted.extend(wanted);
+            all_wanted.extend(requested);
             all_owned.extend(&client.member.owned);
         }
         all_owned.sort_unstable();

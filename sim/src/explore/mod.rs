@@ -113,7 +113,7 @@ impl World {
             Ok(Err(EarlyEnd::Broken(broken))) => Verdict::Broken(broken),
             Err(words) => Verdict::Panicked(words),
         };
-        self.note(format_args!("the end: {}", verdict.words()));
+        self.add_step(format_args!("the end: {}", verdict.words()));
         let has_struck = |hazard| Feature::ALL.iter().any(|feature| self.history.meetings.has_struck(*feature, hazard));
         self.stats.armed_never_fired = self.plan.hazards.iter().filter(|hazard| !has_struck(**hazard)).count() as u64;
         let mut tape = self.dice.decider.take_tape();
@@ -162,7 +162,7 @@ impl World {
     fn make_room_for_ending(&mut self) {
         let budget = self.machine.config.memory_bytes;
         if budget > 0 && self.machine.broker().is_some_and(|broker| broker.memory_bytes() > budget / 8 * 3) {
-            self.note(format_args!("the operator raises the memory"));
+            self.add_step(format_args!("the operator raises the memory"));
             self.machine.config.memory_bytes *= 2;
             self.machine.reconfigure();
         }

@@ -82,8 +82,8 @@ impl World {
         let mut next = start.map(|start| start.int("offset"));
         for _ in 0..monitor.fetches_max {
             let Some(from) = next else { break };
-            let wanted = json!({"offset": from, "max": monitor.bytes_per_fetch});
-            let Some(part) = self.ask_of_commits(monitor, "Fetch", 12, wanted)? else { break };
+            let requested = json!({"offset": from, "max": monitor.bytes_per_fetch});
+            let Some(part) = self.ask_of_commits(monitor, "Fetch", 12, requested)? else { break };
             let Some(fetched) = records::decode_from(&part.bytes("records"), from) else {
                 return fail("P5", "a batch of __consumer_offsets is malformed");
             };

@@ -61,7 +61,7 @@ impl World {
         self.observe()?;
         self.expect(&format!("{line} is answered"), |world| world.machine.has_reply(connection))?;
         let reply = self.machine.take_replies(connection).unwrap_or_default();
-        self.note(format_args!("the operator sends {line}: {}", reply.trim_end()));
+        self.add_step(format_args!("the operator sends {line}: {}", reply.trim_end()));
         Ok(reply)
     }
 
@@ -141,8 +141,8 @@ impl World {
         }
         let now = self.machine.now();
         (self.history.now_ns, self.history.wall_ms) = (now.monotonic_ns, now.wall_ms);
-        self.history.note_clock(now.wall_ms);
-        self.note_full_disk();
+        self.history.record_clock(now.wall_ms);
+        self.record_full_disk();
         self.read_reports()?;
         for number in 0..self.clients.len() {
             while self.receive(number)? {}
@@ -185,7 +185,7 @@ impl World {
         };
         self.trace.bytes(received);
         if self.history.open[moment].call.session.is_some() {
-            client.session.note_response(received, &self.history);
+            client.session.track_response(received, &self.history);
         }
         let Some(decoded) = client.codec.decode(&self.history.open[moment], &self.history, received) else {
             return Ok(false);

@@ -68,7 +68,7 @@ impl World {
                 self.pair_becomes_ready()?;
             }
             let name = self.dice.weighted("what happens", &ROUNDS.map(|(name, weight, _)| (name, weight)));
-            self.note(format_args!("round {number}: {name}"));
+            self.add_step(format_args!("round {number}: {name}"));
             let (_, _, round) = ROUNDS.iter().find(|(other, ..)| *other == name).expect("it is one of them");
             let crashes = self.history.census.get("crashes of a standby").copied();
             round(self)?;

@@ -39,7 +39,7 @@ impl World {
         while !partner.has_begun_to_serve() {
             partner.wire.carry(&mut self.machine, &mut partner.machine);
             for report in std::mem::take(&mut partner.machine.reports) {
-                self.trace.note(self.now_ns(), Lane::Broker, format_args!("the partner: {report}"));
+                self.trace.add_step(self.now_ns(), Lane::Broker, format_args!("the partner: {report}"));
             }
             if !partner.machine.is_running() && !partner.is_down {
                 self.restart_partner(partner)?;
@@ -68,7 +68,7 @@ impl World {
 
     pub(super) fn crash_partner(&mut self, machine: &mut Machine) {
         let when = format!("{}, the partner", self.dice.scope);
-        self.note(format_args!("THE PARTNER LOSES POWER"));
+        self.add_step(format_args!("THE PARTNER LOSES POWER"));
         self.history.count("crashes of a standby");
         machine.lose_power(&mut self.dice.loss(&when));
     }

@@ -52,7 +52,7 @@ impl World {
 
     pub(super) fn clear_away_process(&mut self) {
         if let Some(extent) = &mut self.havoc {
-            extent.note_end_of_process(self.machine.store_id());
+            extent.record_end_of_process(self.machine.store_id());
         }
         let scope = self.dice.scope.clone();
         self.machine.kill(&mut self.dice.loss(&scope));
@@ -106,12 +106,12 @@ impl World {
             self.disturb_disks()?;
             if let Some(hazard) = self.draw_hazard("interrupted", if self.plan.has_fragile_starts { 2 } else { 12 }) {
                 let skips_max = self.dice.pick("within", &[40, 8]);
-                self.arm(hazard, skips_max);
+                self.schedule_hazard(hazard, skips_max);
             } else {
-                self.may_arm_for_rarest();
+                self.may_schedule_rarest();
             }
         }
-        self.note(format_args!("a process starts"));
+        self.add_step(format_args!("a process starts"));
         self.stats.starts += 1;
         self.history.count("starts");
         self.copies.starts_since_choice += 1;
@@ -130,13 +130,13 @@ impl World {
         self.history.begin_process();
         self.history.process.fenced_before = self.history.generations_told.values().copied().max().unwrap_or(0);
         (self.history.generation, self.history.sole_member) = (None, None);
-        self.note_lost_history();
+        self.record_lost_history();
     }
 
     /// A process that has ended by itself must have had a reason.
     pub(super) fn judge_end(&mut self) -> Flow {
         let Some(ended) = self.machine.ended.take() else { return Ok(()) };
-        self.note(format_args!("the process has ended: {ended:?}"));
+        self.add_step(format_args!("the process has ended: {ended:?}"));
         let (process, was_ready) = (self.history.process, self.process.ready.is_some());
         if let Ended::Refused(_) = ended {
             self.history.count("refused starts");
@@ -175,8 +175,8 @@ impl World {
             return Ok(());
         };
         let (process, excuse) = (self.history.process, Excuse::VanishedFile.when(self.process.has_lost_file));
-        let stops_without_room = process.is_stopping && process.was_full;
-        if self.history.excuses.must_check("P10", excuse) && !process.had_io_error && !stops_without_room {
+        let stops_without_space = process.is_stopping && process.was_full;
+        if self.history.excuses.must_check("P10", excuse) && !process.had_io_error && !stops_without_space {
             return fail("P10", format!("no file has vanished, and a broker that serves halts: {ended:?}"));
         }
         Ok(())
@@ -228,7 +228,7 @@ impl World {
             }
         }
         for report in std::mem::take(&mut self.machine.reports) {
-            self.trace.note(self.now_ns(), Lane::Broker, format_args!("{report}"));
+            self.trace.add_step(self.now_ns(), Lane::Broker, format_args!("{report}"));
             if report.name == "COPY_LOST" {
                 let slow_until_ns = self.process.slow_until_ns.remove(field(&report, "directory"));
                 self.process.is_hindered |= slow_until_ns.is_some_and(|until_ns| self.now_ns() <= until_ns);
@@ -268,7 +268,7 @@ impl World {
                     self.history.count("files healed");
                     // After a takeover it can be healed without damage, from a copy that was ahead.
                     if self.history.is_producers_file(field(&report, "file")) {
-                        self.history.note_healed_producers();
+                        self.history.record_healed_producers();
                     }
                 }
                 "COPY_HEALED" => self.history.count("files healed"),
@@ -327,7 +327,7 @@ impl World {
         }
         let has_history = self.plan.has_copies() || self.history.has_lost_data;
         if has_history && self.history.kafka.epochs_lost.is_some() {
-            self.history.note_break();
+            self.history.record_break();
         }
         let dropped = survival::started(&mut self.history, self.machine.disk(primary), survival)?;
         schedules::started(&mut self.history, self.machine.disk(primary), survival.is_lossy())?;
@@ -342,7 +342,7 @@ impl World {
             let on_home = dropped.into_iter().filter(|message| message.is_on(self.machine.disk(home), &self.history));
             self.copies.stranded.extend(on_home.map(|message| (home, message)));
         }
-        self.note_disks_chosen_in_vain();
+        self.record_disks_chosen_in_vain();
         self.process.ready = Some(self.history.tick());
         self.has_page_cache = !self.history.process.had_io_error;
         if let Some(store) = &mut self.machine.store {

@@ -200,7 +200,7 @@ impl World {
             return Ok(());
         }
         let (connection, sent) = (self.machine.connect(), self.history.tick());
-        self.note(format_args!("an administrator sends {request:?}"));
+        self.add_step(format_args!("an administrator sends {request:?}"));
         for (entry, value) in request.writes() {
             self.history.access.begin(entry, value, sent);
         }
@@ -220,7 +220,7 @@ impl World {
     }
 
     fn judge_response(&mut self, OpenAdminRequest { request, sent, .. }: OpenAdminRequest, response: &Value) -> Flow {
-        self.note(format_args!("{request:?} is answered {response}"));
+        self.add_step(format_args!("{request:?} is answered {response}"));
         let error = match acls::error(response) {
             _ if response.is_null() => return fail("P14", format!("the response to {request:?} is malformed")),
             RESOURCE_NOT_FOUND if request == Request::Delete(AdminObject::Credential) => 0,
@@ -273,7 +273,7 @@ impl World {
             return fail("P14", format!("Metadata is answered {response}"));
         };
         let is_allowed = topic.int("error") != TOPIC_AUTHORIZATION_FAILED;
-        self.note(format_args!("{USER} may describe the topic: {is_allowed}"));
+        self.add_step(format_args!("{USER} may describe the topic: {is_allowed}"));
         self.history.count(if is_allowed { "requests that ACLs allow" } else { "requests that ACLs deny" });
         access::authenticated(&self.history, password, true, sent)?;
         Ok(access::authorized(&self.history, is_allowed, sent)?)
@@ -282,7 +282,7 @@ impl World {
     fn user_signs_in(&mut self, password: i64, sent: Moment) -> Flow {
         let connection = scram::connect(&mut self.machine);
         let result = scram::sign_in(&mut self.machine, connection, USER, &password.to_string());
-        self.note(format_args!("{USER} signs in with password {password}: {result:?}"));
+        self.add_step(format_args!("{USER} signs in with password {password}: {result:?}"));
         if result.is_ok() {
             self.provisioning.session = Some((connection, password));
         } else {

@@ -151,7 +151,7 @@ impl World {
     }
 
     /// Several pauses in a row can hold back an effect for so long that its copy is slow indeed.
-    fn note_withheld(&mut self, effects: &[(CopyId, EffectId)]) {
+    fn record_withheld(&mut self, effects: &[(CopyId, EffectId)]) {
         let (now_ns, primary) = (self.now_ns(), self.primary());
         let timeout_ns = self.machine.config.copy_timeout_ms * MILLIS;
         for effect in effects.iter().filter(|(place, _)| *place != primary) {
@@ -165,7 +165,7 @@ impl World {
     fn execute_one_of(&mut self, may_run: impl Fn(&World, (CopyId, EffectId)) -> bool) -> Flow<bool> {
         let mut runnable = self.machine.runnable();
         let withheld = Vec::from_iter(runnable.extract_if(.., |effect| !may_run(self, *effect)));
-        self.note_withheld(&withheld);
+        self.record_withheld(&withheld);
         if runnable.is_empty() || !self.machine.is_running() {
             return Ok(false);
         }

@@ -353,12 +353,12 @@ impl World {
         self.process.counted.len() + 1 == self.machine.places().len()
     }
 
-    pub(super) fn note(&mut self, text: fmt::Arguments<'_>) {
-        self.trace.note(self.now_ns(), Lane::World, text);
+    pub(super) fn add_step(&mut self, text: fmt::Arguments<'_>) {
+        self.trace.add_step(self.now_ns(), Lane::World, text);
     }
 
     pub(super) fn strike(&mut self, hazard: Hazard, text: fmt::Arguments<'_>) {
-        self.note(text);
+        self.add_step(text);
         self.trace.mark_as(if matches!(hazard, Hazard::Kill | Hazard::PowerLoss) {
             Kind::Crash
         } else {

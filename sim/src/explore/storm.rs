@@ -103,7 +103,7 @@ impl World {
             self.dice.scope = format!("action {number}");
             let name = self.draw_incident(number);
             if let Some(incident) = INCIDENTS.iter().find(|incident| incident.name == name) {
-                self.note(format_args!("action {number}: {name}"));
+                self.add_step(format_args!("action {number}: {name}"));
                 (incident.happen)(self)?;
                 self.observe()?;
             } else if !self.client_acts()? {
@@ -230,7 +230,7 @@ impl World {
 
     fn crash_soon(&mut self, hazard: Hazard) -> Flow {
         if hazard == Hazard::IoError || self.dice.percent("at a later effect", 70) {
-            self.arm(hazard, 6);
+            self.schedule_hazard(hazard, 6);
         } else {
             self.crash(hazard);
         }
@@ -240,7 +240,7 @@ impl World {
     /// A fault may hit one of the next effects.
     pub(super) fn may_interrupt(&mut self, skips_max: usize) {
         if let Some(hazard) = self.draw_hazard("interrupted", 6) {
-            self.arm(hazard, skips_max);
+            self.schedule_hazard(hazard, skips_max);
         }
     }
 
@@ -291,6 +291,6 @@ impl World {
         }
         self.history.clock_went_back((-by_ms).max(0));
         self.history.wall_ms = self.machine.now.wall_ms;
-        self.history.note_clock(self.machine.now.wall_ms);
+        self.history.record_clock(self.machine.now.wall_ms);
     }
 }

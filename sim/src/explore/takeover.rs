@@ -30,7 +30,7 @@ impl World {
         if self.plan.has_store {
             let mut standby = self.take_standby();
             let copied = standby.copy_ahead();
-            self.note(format_args!("a standby has copied {copied} files ahead"));
+            self.add_step(format_args!("a standby has copied {copied} files ahead"));
             *self.history.census.entry("files copied ahead").or_default() += copied;
             self.standby = Some(standby);
         }

@@ -106,7 +106,7 @@ impl World {
         };
         let call = self.plan_end(number, step);
         if self.dice.percent("the power fails", self.plan.against(Hazard::PowerLoss, 30).min(30)) {
-            self.arm(Hazard::PowerLoss, 2);
+            self.schedule_hazard(Hazard::PowerLoss, 2);
             self.send(KAFKA, call)?;
             return self.wait(PATIENCE_MS);
         }
@@ -179,7 +179,7 @@ impl World {
         if self.machine.received(old).is_none() {
             return Ok(());
         }
-        self.note(format_args!("on an old connection comes {name}"));
+        self.add_step(format_args!("on an old connection comes {name}"));
         self.machine.send_bytes(old, &wire::request(wire::api(name), 3, 0, body));
         self.observe()?;
         self.wait(PATIENCE_MS)?;

@@ -17,7 +17,7 @@ const RAREST: &[(EffectKind, &[Phase])] = &[
 
 impl World {
     /// Lets a fault wait for one of the next effects. Each kind is equally likely, so rare ones are hit often.
-    pub(super) fn arm(&mut self, hazard: Hazard, skips_max: usize) {
+    pub(super) fn schedule_hazard(&mut self, hazard: Hazard, skips_max: usize) {
         let (aim, skips) = self.draw_aim(skips_max);
         self.trigger = Some(Trigger { hazard, aim, skips, scope: self.dice.scope.clone() });
     }
@@ -45,7 +45,7 @@ impl World {
     }
 
     /// For a start that no other fault waits for.
-    pub(super) fn may_arm_for_rarest(&mut self) {
+    pub(super) fn may_schedule_rarest(&mut self) {
         if let Some(hazard) = self.draw_hazard("at one of the rarest effects", 6) {
             let skips = self.dice.pick("after so many", &[0, 0, 1, 2]);
             self.trigger = Some(Trigger { hazard, aim: TriggerFilter::Rarest, skips, scope: self.dice.scope.clone() });

@@ -42,7 +42,7 @@ impl World {
         while outcomes.iter().any(|outcome| matches!(outcome, Outcome::Delivered(it) if it.span().is_some())) {
             outcomes = self.ask_all(logs, &fetch)?;
         }
-        if outcomes[0].refusal().is_some() {
+        if outcomes[0].error().is_some() {
             return Ok(());
         }
         for (log, end) in logs.iter().copied().zip(ends) {

@@ -27,7 +27,7 @@ struct OpenFile {
 impl NaiveDisk {
     /// Executes one effect. Panics if the effect is not about the disk.
     pub fn execute(&mut self, effect: &Effect) -> Result<Outcome, IoError> {
-        if !self.has_room_for(effect)? {
+        if !self.has_space_for(effect)? {
             return self.fail(effect, IoErrorKind::NoSpace);
         }
         match effect {
@@ -135,7 +135,7 @@ impl NaiveDisk {
         inodes.iter().map(|inode| self.inodes[inode].len() as u64).sum()
     }
 
-    fn has_room_for(&mut self, effect: &Effect) -> Result<bool, IoError> {
+    fn has_space_for(&mut self, effect: &Effect) -> Result<bool, IoError> {
         let Some(capacity) = self.capacity else { return Ok(true) };
         let (file, end) = match effect {
             Effect::Write { file, position, bytes } => (*file, position + bytes.len() as u64),

@@ -485,9 +485,9 @@ pub(crate) enum Outcome {
         end: u64,
     },
     /// Nothing was done.
-    Refused(Refusal),
+    Refused(ReplyError),
     /// It may have been done.
-    Unknown(Refusal),
+    Unknown(ReplyError),
 }
 
 impl Outcome {
@@ -497,8 +497,8 @@ impl Outcome {
         Outcome::Done { level: Level::Durable, value: Some(value) }
     }
 
-    pub(crate) fn refusal(&self) -> Option<&Refusal> {
-        if let Outcome::Refused(refusal) | Outcome::Unknown(refusal) = self { Some(refusal) } else { None }
+    pub(crate) fn error(&self) -> Option<&ReplyError> {
+        if let Outcome::Refused(error) | Outcome::Unknown(error) = self { Some(error) } else { None }
     }
 }
 
@@ -545,7 +545,7 @@ impl Delivery {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Refusal {
+pub(crate) enum ReplyError {
     /// The process stops or halts.
     Ending,
     Loading,
@@ -557,7 +557,7 @@ pub(crate) enum Refusal {
     QueueFull,
     TooFewCopies,
     /// The protocol has one code for several causes.
-    AnyOf(&'static [Refusal]),
+    AnyOf(&'static [ReplyError]),
     NoTopic,
     NeedsPartition,
     NoQueue,

@@ -95,7 +95,7 @@ impl History {
     }
 
     /// It concerns all open transactions: the history does not know which partitions one has added without a record.
-    pub(crate) fn note_healed_producers(&mut self) {
+    pub(crate) fn record_healed_producers(&mut self) {
         for transaction in &mut self.kafka.all {
             transaction.may_seem_cut |= transaction.ended.is_none();
         }
@@ -183,7 +183,7 @@ impl History {
     }
 
     /// The broker may no longer know what its producers were told.
-    pub(crate) fn note_break(&mut self) {
+    pub(crate) fn record_break(&mut self) {
         self.kafka.last_break = self.moment;
     }
 
@@ -193,7 +193,7 @@ impl History {
     }
 
     /// A segment of this log is damaged.
-    pub(crate) fn note_damaged_segment(&mut self, log: usize) {
+    pub(crate) fn record_damaged_segment(&mut self, log: usize) {
         self.logs[log].damaged_below = self.end_max(log);
     }
 

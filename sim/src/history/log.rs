@@ -282,7 +282,7 @@ impl Log {
         self.rejected.retain(|(of, _), certain| *of != queue || *certain < since);
     }
 
-    pub(crate) fn note_consumed(&mut self, group: Group, next: u64) {
+    pub(crate) fn record_consumed(&mut self, group: Group, next: u64) {
         let consumed = self.consumed.entry(group).or_default();
         *consumed = next.max(*consumed);
     }

@@ -120,7 +120,7 @@ pub(crate) struct ProcessConditions {
     pub(crate) is_ready: bool,
     pub(crate) was_full: bool,
     /// Since it was last filled, the disk has had too little room for an acknowledgement, even without the ballast.
-    pub(crate) lacks_room: bool,
+    pub(crate) lacks_space: bool,
     pub(crate) had_io_error: bool,
     pub(crate) is_stopping: bool,
     pub(crate) has_named_limit: bool,
@@ -249,11 +249,11 @@ impl History {
     }
 
     /// The broker may take the disk for full now.
-    pub(crate) fn note_full_disk(&mut self) {
+    pub(crate) fn record_full_disk(&mut self) {
         self.last_full = Some(self.moment);
         self.grant(Excuse::LostReason);
         self.grant(Excuse::LostDeliveryCount);
-        if self.process.lacks_room {
+        if self.process.lacks_space {
             self.grant(Excuse::UsedUpBallast);
         }
     }
@@ -419,7 +419,7 @@ impl History {
     }
 
     /// The clock of a broker has shown this time.
-    pub(crate) fn note_clock(&mut self, wall_ms: i64) {
+    pub(crate) fn record_clock(&mut self, wall_ms: i64) {
         self.wall_max_ms = self.wall_max_ms.max(wall_ms);
         self.forward_ms = self.forward_ms.max(wall_ms + self.set_back_ms);
     }

@@ -248,14 +248,14 @@ impl Machine {
         if self.pair.is_some() {
             self.begin_in_pair();
         } else {
-            self.process = ProcessStage::Choosing(Box::new(Chooser::new(self.given())));
+            self.process = ProcessStage::Choosing(Box::new(Chooser::new(self.configured())));
             self.events.push_back(Event::Start);
         }
         self.handle_events();
     }
 
     /// What a start is told. Each gets other random bytes.
-    fn given(&mut self) -> ConfiguredPlaces {
+    fn configured(&mut self) -> ConfiguredPlaces {
         self.starts += 1;
         let mut entropy = [self.random; 16];
         entropy[..4].copy_from_slice(&self.starts.to_be_bytes());
@@ -637,14 +637,14 @@ impl Machine {
                 let _switched = plimsoll_core::planted::switch_on(self.config.planted);
                 match chooser.handle(self.now, event, &mut emitted) {
                     Some(Ok(choice)) => self.serve(choice),
-                    Some(Err(sentence)) if self.pair.is_some() => self.refused_in_pair(sentence),
-                    Some(Err(sentence)) => self.end(Ended::Refused(sentence)),
+                    Some(Err(message)) if self.pair.is_some() => self.refused_in_pair(message),
+                    Some(Err(message)) => self.end(Ended::Refused(message)),
                     None => {}
                 }
                 None
             }
         };
-        self.note_link();
+        self.collect_link_output();
         if first.is_some() {
             emitted = self.mutate(emitted);
         }

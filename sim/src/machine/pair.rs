@@ -24,7 +24,7 @@ pub(crate) struct PairState {
     first: Option<CopyId>,
     /// That directory as the next process has found it.
     left_behind: Option<SimDisk>,
-    last_refusal: Option<String>,
+    last_start_error: Option<String>,
     has_decided_to_serve: bool,
 }
 
@@ -38,7 +38,7 @@ impl PairState {
             relay: RelayChannel::default(),
             first: None,
             left_behind: None,
-            last_refusal: None,
+            last_start_error: None,
             has_decided_to_serve: false,
         }
     }
@@ -69,15 +69,15 @@ impl Machine {
         let left_behind = self.paired().first.take().map(|first| self.disk(first).clone());
         let succession = Succession::new(vec![format!("machine{}:7719", self.random)]);
         let pair = self.paired();
-        (pair.succession, pair.last_refusal) = (succession, None);
+        (pair.succession, pair.last_start_error) = (succession, None);
         pair.left_behind = left_behind.or(pair.left_behind.take());
         self.stand_by();
     }
 
     fn stand_by(&mut self) {
-        let given = self.given();
+        let configured = self.configured();
         let mut broker = Broker::new(self.config.clone()).expect("a valid configuration");
-        broker.stand_by(given, self.paired().succession.clone(), TAKEOVER_AFTER_MS_MIN, false);
+        broker.stand_by(configured, self.paired().succession.clone(), TAKEOVER_AFTER_MS_MIN, false);
         self.paired().begin_broker();
         self.begin_step(ProcessStage::StandingBy(Box::new(broker)));
     }
@@ -86,20 +86,20 @@ impl Machine {
         let ProcessStage::StandingBy(broker) = &self.process else { unreachable!("it stands by") };
         match broker.decision().cloned() {
             None => self.end(Ended::Stopped),
-            Some(Decision::Refuse(sentence)) => self.end(Ended::Refused(sentence)),
+            Some(Decision::Refuse(message)) => self.end(Ended::Refused(message)),
             Some(decision) => {
                 self.paired().has_decided_to_serve = decision == Decision::Serve;
-                let chooser = Chooser::in_pair(self.given(), self.paired().succession.clone());
+                let chooser = Chooser::in_pair(self.configured(), self.paired().succession.clone());
                 self.begin_step(ProcessStage::Choosing(Box::new(chooser)));
             }
         }
     }
 
     /// The other machine may have been faster.
-    pub(super) fn refused_in_pair(&mut self, sentence: String) {
+    pub(super) fn refused_in_pair(&mut self, message: String) {
         let pair = self.paired();
-        if pair.last_refusal.replace(sentence.clone()).as_ref() == Some(&sentence) && pair.has_decided_to_serve {
-            return self.end(Ended::Refused(sentence));
+        if pair.last_start_error.replace(message.clone()).as_ref() == Some(&message) && pair.has_decided_to_serve {
+            return self.end(Ended::Refused(message));
         }
         self.stand_by();
     }
@@ -116,7 +116,7 @@ impl Machine {
     }
 
     /// Call this after each event. The last message of a broker is still sent after its end.
-    pub(super) fn note_link(&mut self) {
+    pub(super) fn collect_link_output(&mut self) {
         let (ProcessStage::Serving { broker, .. } | ProcessStage::StandingBy(broker)) = &mut self.process else {
             return;
         };

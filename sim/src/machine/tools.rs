@@ -82,7 +82,7 @@ impl Machine {
             [] => None,
             _ => match self.run_tool(healer, dir, copies, &mut effects)? {
                 Ok(healed) => Some(healed),
-                Err(sentence) => return Some(Err(sentence)),
+                Err(message) => return Some(Err(message)),
             },
         };
         let repairer =

@@ -19,7 +19,7 @@ const SLOW_POLLS_MS: u64 = 15_000;
 /// With direct replication: the longest pause after a fault that the other way of replication makes up for.
 const BYPASS_MS: u64 = 2_000;
 /// The wait for a refusal if nothing replicates.
-const REFUSAL_MS: u64 = 20_000;
+const ERROR_WAIT_MS: u64 = 20_000;
 /// A takeover or a start takes at most so many requests to the store, and so many effects on the disk.
 const REQUESTS: u64 = 80;
 const EFFECTS: u64 = 2_000;
@@ -48,7 +48,7 @@ impl Expectation {
         if case.is_direct && case.moment == Moment::Steady && site.now_ms() == struck.at_ms && is_bypassed(struck) {
             return Expectation { since_ms: site.now_ms(), pause_ms: BYPASS_MS };
         }
-        let silence_ms = if struck.disables_store() { silence_ms + REFUSAL_MS } else { silence_ms };
+        let silence_ms = if struck.disables_store() { silence_ms + ERROR_WAIT_MS } else { silence_ms };
         let work_ms = match (case.fault, case.place) {
             (Fault::Overload, Place::Store) => REQUESTS * SLOW_STORE_MS,
             (Fault::Overload, Place::Standby) => REQUESTS * STORE_DELAY_MS + EFFECTS * SLOW_DISK_MS,

@@ -19,7 +19,7 @@ const REPEAT_MS: u64 = 1_500;
 const SLOW_LINK_MS: u64 = 700;
 const YOUNG_IMAGE_MS: u64 = 400;
 /// Less than a takeover needs.
-const LITTLE_ROOM_BYTES: u64 = 8 << 10;
+const LITTLE_SPACE_BYTES: u64 = 8 << 10;
 
 /// A fault that has struck. Unless it is over at once, it lasts until [`ActiveFault::mend`].
 pub(super) struct ActiveFault {
@@ -36,7 +36,7 @@ impl ActiveFault {
             Place::Standby => Some(1 - primary),
             Place::Store | Place::Link => None,
         };
-        site.note(&format!("THE FAULT: {case}"));
+        site.add_step(&format!("THE FAULT: {case}"));
         match machine {
             Some(index) => strike_machine(site, case, index),
             None if case.place == Place::Store => strike_store(site, case.fault),
@@ -79,7 +79,7 @@ impl ActiveFault {
     }
 
     pub(super) fn mend(&self, site: &mut Site) {
-        site.note("THE FAULT ENDS");
+        site.add_step("THE FAULT ENDS");
         site.store.borrow_mut().is_read_only = false;
         (site.wire.is_cut, site.wire.is_refused, site.wire.loses_messages, site.link_delay_ms) =
             (false, false, false, 0);
@@ -115,12 +115,12 @@ fn strike_machine(site: &mut Site, case: Case, index: usize) {
                 kept += disk.allocated_bytes(&format!("{}/{name}", layout::RELAY));
             }
             let used = disk.used_bytes();
-            disk.set_capacity(Some(if is_primary { used } else { used - kept + LITTLE_ROOM_BYTES }));
+            disk.set_capacity(Some(if is_primary { used } else { used - kept + LITTLE_SPACE_BYTES }));
         }
         Fault::FlippedBit => {
             if let Some((path, length)) = newest_messages(disk_of(site, index)) {
                 let position = site.below(length);
-                site.note(&format!("a bit flips at {position} in {path}"));
+                site.add_step(&format!("a bit flips at {position} in {path}"));
                 Vandal::new(disk_of(site, index)).flip(&path, position, 1);
             }
         }
@@ -143,14 +143,14 @@ fn strike_machine(site: &mut Site, case: Case, index: usize) {
             let mut image = disk_of(site, index).clone();
             image.crash(&mut site.choices);
             site.run_for(YOUNG_IMAGE_MS);
-            site.note(&format!("machine {index} gets a young image of itself"));
+            site.add_step(&format!("machine {index} gets a young image of itself"));
             site.lose_power(index, away_ms);
             *disk_of(site, index) = image;
         }
         Fault::OldImage => {
             // The standby can also boot from an image of the primary, which goes on running.
             let source = if !is_primary && site.choices.chance(1, 2) { 1 - index } else { index };
-            site.note(&format!("machine {index} gets an old image of machine {source}"));
+            site.add_step(&format!("machine {index} gets an old image of machine {source}"));
             let mut image = site.old_images().disks[source].clone();
             image.crash(&mut site.choices);
             site.lose_power(index, away_ms);
@@ -166,7 +166,7 @@ fn strike_store(site: &mut Site, fault: Fault) {
             let stored = site.store.borrow().image();
             let (path, length) = newest_messages(&stored).expect("the store has messages");
             let position = site.below(length);
-            site.note(&format!("the store loses the content at {position} in {path}"));
+            site.add_step(&format!("the store loses the content at {position} in {path}"));
             site.store.borrow_mut().lose_content(&path, position);
         }
         Fault::OldImage => {

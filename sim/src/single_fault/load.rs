@@ -94,7 +94,7 @@ impl Load {
                             self.undone = self.undone.or(client.undone);
                         }
                         let number = client.unanswered.pop_front().expect("a reply has a request");
-                        self.note_reply(reply, number, now_ms);
+                        self.record_reply(reply, number, now_ms);
                         client.next_ms = now_ms + pause_ms;
                     }
                 }
@@ -134,7 +134,7 @@ impl Load {
         (value < self.setting).then_some((self.setting, value))
     }
 
-    fn note_reply(&mut self, reply: &str, number: u64, now_ms: u64) {
+    fn record_reply(&mut self, reply: &str, number: u64, now_ms: u64) {
         let (offset, service) = match reply.split(' ').collect::<Vec<_>>()[..] {
             ["OK", offset, "REPLICATED"] => (offset.parse().ok(), Service::Replicated),
             ["OK", offset, "DURABLE"] => (offset.parse().ok(), Service::Durable),

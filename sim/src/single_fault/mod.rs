@@ -93,7 +93,7 @@ fn go_through(site: &mut Site, case: Case) -> Check {
 fn strike_at_moment(site: &mut Site, case: Case) -> Result<ActiveFault, Broken> {
     let mut primary = 0;
     if case.moment == Moment::Return {
-        site.note("the primary is killed, so that it has to return");
+        site.add_step("the primary is killed, so that it has to return");
         site.kill(0, None);
         site.run_until(RECOVERY_MS, |site| site.serving() == Some(1));
         site.run_for(5_000);

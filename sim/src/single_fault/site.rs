@@ -130,7 +130,7 @@ impl Site {
         values[self.below(values.len() as u64) as usize]
     }
 
-    pub(super) fn note(&mut self, text: &str) {
+    pub(super) fn add_step(&mut self, text: &str) {
         self.trace.push(format!("{:>7} ms  {text}", self.now_ms()));
     }
 
@@ -168,7 +168,7 @@ impl Site {
     // ---- the operator ----
 
     pub(super) fn start(&mut self, index: usize) {
-        self.note(&format!("machine {index} starts"));
+        self.add_step(&format!("machine {index} starts"));
         let node = &mut self.nodes[index];
         (node.start_at_ms, node.is_silent, node.has_heard) = (None, false, false);
         advance_to(&mut node.machine.now, self.now_ns);
@@ -184,7 +184,7 @@ impl Site {
     }
 
     pub(super) fn lose_power(&mut self, index: usize, away_ms: u64) {
-        self.note(&format!("machine {index} loses power for {away_ms} ms"));
+        self.add_step(&format!("machine {index} loses power for {away_ms} ms"));
         self.kill(index, Some(away_ms));
         self.nodes[index].machine.lose_power(&mut self.choices);
         self.nodes[index].is_silent = true;
@@ -193,7 +193,7 @@ impl Site {
     /// Sends SIGTERM. The service manager kills a process that does not end.
     pub(super) fn terminate(&mut self, index: usize, away_ms: u64) {
         const STOP_MS: u64 = 30_000;
-        self.note(&format!("machine {index} gets SIGTERM, and stays away for {away_ms} ms"));
+        self.add_step(&format!("machine {index} gets SIGTERM, and stays away for {away_ms} ms"));
         if self.nodes[index].machine.is_running() {
             self.nodes[index].away_ms = Some(away_ms);
             if !self.nodes[index].is_silent {
@@ -210,7 +210,7 @@ impl Site {
     pub(super) fn order_switch_over(&mut self) -> bool {
         let Some(primary) = self.serving() else { return false };
         let reply = self.ask(primary, "SWITCHOVER");
-        self.note(&format!("machine {primary} answers SWITCHOVER: {}", reply.trim_end()));
+        self.add_step(&format!("machine {primary} answers SWITCHOVER: {}", reply.trim_end()));
         reply.starts_with("SWITCHING")
     }
 
@@ -288,7 +288,7 @@ impl Site {
     /// What the service manager does, and what the process does after a change of roles.
     fn supervise(&mut self, index: usize) {
         if let Some(ended) = self.nodes[index].machine.ended.clone() {
-            self.note(&format!("machine {index} has ended: {ended:?}"));
+            self.add_step(&format!("machine {index} has ended: {ended:?}"));
             let node = &mut self.nodes[index];
             self.load.act(index, &mut node.machine, false, self.now_ns / MILLIS);
             let away_ms = node.away_ms.unwrap_or(if ended == Ended::Stopped { 0 } else { RESTART_MS });
@@ -301,7 +301,7 @@ impl Site {
 
     fn read_output(&mut self, index: usize) {
         for report in std::mem::take(&mut self.nodes[index].machine.reports) {
-            self.note(&format!("machine {index}: {report}"));
+            self.add_step(&format!("machine {index}: {report}"));
             if Notice::of(&report) == Notice::Ready {
                 (self.nodes[index].is_serving, self.last_served) = (true, index);
                 self.nodes[1 - index].has_heard = false;

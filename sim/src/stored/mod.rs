@@ -115,15 +115,15 @@ impl StoredLog {
         }
     }
 
-    /// The offset after the last valid frame without a hole before it. Reads on only if that is below `wanted` so far.
-    pub(crate) fn end(&mut self, disk: &SimDisk, wanted: u64) -> u64 {
+    /// The offset after the last valid frame without a hole before it. Reads on only if that is below `requested` so far.
+    pub(crate) fn end(&mut self, disk: &SimDisk, requested: u64) -> u64 {
         let mut retries = Vec::new();
-        while self.end.max(self.recorded_end) < wanted && self.advance(disk, &mut |frame| retries.extend(retry(frame)))
-        {
-        }
+        while self.end.max(self.recorded_end) < requested
+            && self.advance(disk, &mut |frame| retries.extend(retry(frame)))
+        {}
         self.retries.extend(retries);
         self.recorded_end = self.recorded_end.max(self.end);
-        if let Some(log_id) = self.log_id.filter(|_| self.recorded_end < wanted) {
+        if let Some(log_id) = self.log_id.filter(|_| self.recorded_end < requested) {
             let recorded = self.recorded.get_or_insert_with(|| Box::new(LogRecords::new(self.layer)));
             recorded.read_on(&log_id, disk);
             for frame in recorded.behind(self.recorded_end) {

@@ -34,7 +34,7 @@ fn killed_ahead_of_its_copy() -> Machine {
     machine
 }
 
-fn reads_small_file(disk: &SimDisk, id: EffectId) -> bool {
+fn reads_metadata_file(disk: &SimDisk, id: EffectId) -> bool {
     let path = match disk.pending().find(|(of, _)| *of == id) {
         Some((_, Effect::Read { file, .. })) => disk.path_of(*file),
         Some((_, Effect::Open { path, .. })) => Some(path.clone()),
@@ -69,7 +69,7 @@ fn reads_fail_at_a_start(in_a_row: usize, is_wrong: fn(&str) -> bool) {
         machine.start();
         while machine.is_running() && !machine.is_ready() {
             let (copy, id) = machine.runnable()[0];
-            if copy == CopyId(0) && reads_small_file(&machine.directories[0].disk, id) {
+            if copy == CopyId(0) && reads_metadata_file(&machine.directories[0].disk, id) {
                 reads += 1;
                 if (failing..failing + in_a_row).contains(&reads) {
                     set(&mut machine, 0, Condition::Fails);

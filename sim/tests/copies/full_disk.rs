@@ -13,7 +13,7 @@ const WATERMARK: &str = "topics/t/watermark";
 
 /// The only message of the topic is cut in the primary, whose disk is full. These directories have lost the last write
 /// of their watermark, which is not forced.
-fn started_without_room(with_old_watermark: &[u32]) -> Machine {
+fn started_without_space(with_old_watermark: &[u32]) -> Machine {
     let mut machine = machine(2);
     let client = started(&mut machine);
     machine.ask(client, "CREATE @t\n");
@@ -43,7 +43,7 @@ fn started_without_room(with_old_watermark: &[u32]) -> Machine {
 
 #[test]
 fn p7_a_message_that_a_copy_knows_as_durable_is_not_cut_off() {
-    let mut machine = started_without_room(&[0]);
+    let mut machine = started_without_space(&[0]);
     assert_eq!(machine.ended, Some(Ended::Halted("topic t: below-copy".into())));
     machine.kill(&mut Replay::default());
     let client = started(&mut machine);
@@ -53,7 +53,7 @@ fn p7_a_message_that_a_copy_knows_as_durable_is_not_cut_off() {
 /// A power loss leaves the same of a message that was only written, and that must not block a start (P8).
 #[test]
 fn p11_a_message_that_nobody_knows_as_durable_does_not_block_the_start_and_is_kept_aside() {
-    let mut machine = started_without_room(&[0, 1]);
+    let mut machine = started_without_space(&[0, 1]);
     assert!(machine.is_ready());
     let line = "MESSAGES_LEFT_OUT log=topics/t from=0 next=1 ";
     assert!(machine.reports.iter().any(|report| report.to_string().starts_with(line)), "{:?}", machine.reports);

@@ -368,7 +368,7 @@ fn p20_a_missing_commit_log_is_fetched_from_a_copy_that_has_lost_its_toml() {
     assert_eq!(machine.ask(client, "READ @t 10 1\n"), "MSG 10 last\nEND 1\n");
 }
 
-fn is_left_to_a_repair(gone: &[&str], refusal: &str) {
+fn is_left_to_a_repair(gone: &[&str], error: &str) {
     let (mut machine, client) = serving();
     set(&mut machine, 1, Condition::Fails);
     machine.ask(client, "PUB DURABLE other\n");
@@ -376,7 +376,7 @@ fn is_left_to_a_repair(gone: &[&str], refusal: &str) {
     machine.kill(&mut Replay::default());
     set(&mut machine, 1, Condition::Works);
     gone.iter().for_each(|path| machine.remove_tree(CopyId(0), path));
-    assert_eq!(refused(&mut machine), refusal);
+    assert_eq!(refused(&mut machine), error);
     machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap();
     machine.kill(&mut Replay::default());
     let client = started(&mut machine);

@@ -5,7 +5,7 @@ use super::compressed::{close_segment, send, step, wait_ms, with_topic};
 use super::{config, machine, set, started};
 use crate::kafka_client::{at, only_partition, request};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer, READ_COMMITTED};
-use crate::kafka_txn_keep::{letters, shown};
+use crate::kafka_txn_keep::{letters, rendered};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::damage::repair::{Healer, Repair};
@@ -63,7 +63,7 @@ fn committed(machine: &mut Machine) -> String {
         all.extend(fetched.records);
         next = fetched.next;
     }
-    shown(all)
+    rendered(all)
 }
 
 /// Two open transactions with the offsets 0 to 3, in the closed segments [`FIRST`] and [`SECOND`].

@@ -133,11 +133,11 @@ impl Scene {
     /// Publishes a message and remembers what the reply promises.
     pub(crate) fn publish(&mut self, level: &str, payload: &str) {
         let reply = self.ask(&format!("PUB {level} {payload}"));
-        self.note_published(payload, &reply);
+        self.remember_published(payload, &reply);
     }
 
     /// Remembers what a reply to `PUB` promises.
-    pub(crate) fn note_published(&mut self, payload: &str, reply: &str) {
+    pub(crate) fn remember_published(&mut self, payload: &str, reply: &str) {
         let words: Vec<&str> = reply.split(' ').collect();
         let ["OK", offset, level] = words[..] else { panic!("{payload} was answered {reply}") };
         if level == "DURABLE" {
@@ -258,9 +258,9 @@ impl Scene {
                 self.disk = disk;
                 break decisions;
             };
-            let wanted = picks.iter().find(|(question, _)| decision.question == *question);
+            let requested = picks.iter().find(|(question, _)| decision.question == *question);
             path.push(0);
-            let Some((_, answer)) = wanted else { continue };
+            let Some((_, answer)) = requested else { continue };
             while self.disk.crash_state(&path).1[path.len() - 1].answer != *answer {
                 let at = path.len() - 1;
                 path[at] += 1;

@@ -84,7 +84,7 @@ pub(crate) struct AppendOptions {
     /// How long it waits if there are too few copies for its level. Then nothing is stored.
     pub(crate) wait_ms: u64,
     /// The result unless the batch is stored already. A repeat must not be told that nothing was stored (P16).
-    pub(crate) refusal_if_new: Option<RequestError>,
+    pub(crate) error_if_new: Option<RequestError>,
     /// Its producer has asked for the safest level, as with `acks=all`. Without copies that is `DURABLE`.
     pub(crate) wants_safest: bool,
     /// The result tells the broker's time of the batch.

@@ -80,10 +80,10 @@ impl Transaction {
         Transaction::check_count(parts.len())?;
         let mut has_id = false;
         for (index, part) in parts.iter().enumerate() {
-            let refusal = |what| Err(error_of_part(part, index, RequestError::new(Code::BadRequest, what)));
-            let Some(role) = PartRole::of(part) else { return refusal(Transaction::VERBS) };
+            let error = |what| Err(error_of_part(part, index, RequestError::new(Code::BadRequest, what)));
+            let Some(role) = PartRole::of(part) else { return error(Transaction::VERBS) };
             if role.has_id && has_id {
-                return refusal("an earlier part has an id, which stands for all parts");
+                return error("an earlier part has an id, which stands for all parts");
             }
             has_id |= role.has_id;
             level = level.max(role.level.unwrap_or(level));
@@ -96,8 +96,8 @@ impl Transaction {
         if parts <= Transaction::PARTS_MAX {
             return Ok(());
         }
-        let sentence = format!("a transaction has at most {} parts; {}", Transaction::PARTS_MAX, Transaction::UNDONE);
-        Err(RequestError::new(Code::TooLarge, sentence))
+        let message = format!("a transaction has at most {} parts; {}", Transaction::PARTS_MAX, Transaction::UNDONE);
+        Err(RequestError::new(Code::TooLarge, message))
     }
 
     /// Fails if a transaction takes more bytes in its request than it may.
@@ -105,12 +105,12 @@ impl Transaction {
         if bytes <= max as usize {
             return Ok(());
         }
-        let sentence = format!(
+        let message = format!(
             "a transaction of {bytes} bytes is over the limit of {max}; {}; send less, or start the broker with a \
              larger --max-publish-batch",
             Transaction::UNDONE
         );
-        Err(RequestError::new(Code::TooLarge, sentence))
+        Err(RequestError::new(Code::TooLarge, message))
     }
 
     pub(crate) fn has_ack(&self) -> bool {
@@ -123,12 +123,12 @@ impl Transaction {
 
     /// The error of a part that is no request, as that of the transaction.
     pub(crate) fn unreadable(index: usize, error: &RequestError) -> RequestError {
-        let sentence = format!("part {}: {}; {}", index + 1, error.sentence, Transaction::UNDONE);
-        RequestError { part: Some(index as u32 + 1), sentence, ..*error }
+        let message = format!("part {}: {}; {}", index + 1, error.message, Transaction::UNDONE);
+        RequestError { part: Some(index as u32 + 1), message, ..*error }
     }
 
     /// The error of one part as that of the transaction.
-    pub(crate) fn refusal(&self, index: usize, error: RequestError) -> RequestError {
+    pub(crate) fn error_of_part(&self, index: usize, error: RequestError) -> RequestError {
         error_of_part(&self.parts[index], index, error)
     }
 }
@@ -136,6 +136,6 @@ impl Transaction {
 /// The error of the part with this index, as that of the transaction.
 fn error_of_part(part: &Request, index: usize, error: RequestError) -> RequestError {
     let topic = part.topic().map_or_else(String::new, |topic| format!(" @{topic}"));
-    let sentence = format!("part {} ({}{topic}): {}; {}", index + 1, part.verb(), error.sentence, Transaction::UNDONE);
-    RequestError { part: Some(index as u32 + 1), sentence, ..error }
+    let message = format!("part {} ({}{topic}): {}; {}", index + 1, part.verb(), error.message, Transaction::UNDONE);
+    RequestError { part: Some(index as u32 + 1), message, ..error }
 }

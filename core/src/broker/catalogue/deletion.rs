@@ -72,7 +72,7 @@ impl Catalogue {
         }
         if let Some(deletion) = self.deleting.get_mut(key) {
             deletion.operations.push(op.id);
-            deletion.is_by_redis |= op.continues_ids;
+            deletion.is_by_redis |= op.is_of_redis;
             return Ok(HandlerOutcome::Pending);
         }
         partitions.check_undamaged(name)?;
@@ -80,7 +80,7 @@ impl Catalogue {
         partitions.topic(name)?;
         let ids = self.unname(cx, partitions, name, key);
         self.begin_deletion(cx, partitions, key, ids, Some(op.id));
-        self.deleting.get_mut(key).expect("it has just begun").is_by_redis = op.continues_ids;
+        self.deleting.get_mut(key).expect("it has just begun").is_by_redis = op.is_of_redis;
         Ok(HandlerOutcome::Pending)
     }
 
@@ -136,7 +136,7 @@ impl Catalogue {
             log_numbers.push(partition.log_number());
             partition.retire(cx);
         }
-        partitions.note_deleting(&log_numbers);
+        partitions.mark_deleting(&log_numbers);
         let operations = Vec::from_iter(operation);
         let deletion =
             Deletion { partitions: ids, log_numbers, origins, operations, is_by_redis: false, stream_changes: None };
@@ -171,7 +171,7 @@ impl Catalogue {
         };
         if deletion.stream_changes.is_none() {
             let first = partitions.get(deletion.partitions[0]).expect("it is ready").log();
-            let changes = *deletion.stream_changes.insert(file.note_deletion(cx, first, deletion.is_by_redis));
+            let changes = *deletion.stream_changes.insert(file.record_deletion(cx, first, deletion.is_by_redis));
             if !file.has_attempted(changes) {
                 self.save_streams(cx, partitions.storage());
                 return true;
@@ -191,7 +191,7 @@ impl Catalogue {
     pub(super) fn removed(&mut self, cx: &mut Context, partitions: &mut Partitions, removed: RemovalResult) {
         let key: &String = &removed.name.topic;
         let deletion = self.deleting.remove(key).expect("it was being deleted");
-        partitions.note_deleted(&deletion.log_numbers);
+        partitions.mark_deleted(&deletion.log_numbers);
         removed.answer(cx, &deletion.operations);
         // A growth that is being undone still has to refuse those who wait.
         if !self.growths.contains_key(key) {

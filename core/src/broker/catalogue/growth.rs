@@ -135,7 +135,7 @@ impl Catalogue {
                 return true;
             }
             GrowthStep::Undoing(_) => self.begin_deletion(cx, partitions, &key, mem::take(&mut growth.created), None),
-            _ if !cx.is_serving() => growth.step = GrowthStep::Undoing(cx.refusal()),
+            _ if !cx.is_serving() => growth.step = GrowthStep::Undoing(cx.not_serving_error()),
             GrowthStep::Draining => {
                 if let (Some(alter), Some(first)) = (&growth.alter, partitions.named(&key)) {
                     growth.topic.settings = alter.change.apply(first.toml().settings);
@@ -228,7 +228,7 @@ impl Catalogue {
         }
         cx.notify(if growth.alter.is_some() { Notice::TopicsChanged } else { Notice::TopicCreated(key.into()) });
         self.release(cx, partitions, &growth);
-        cx.notify(Notice::Room);
+        cx.notify(Notice::FreeSpace);
     }
 
     fn release(&mut self, cx: &mut Context, partitions: &mut Partitions, growth: &Growth) {

@@ -98,14 +98,14 @@ impl Catalogue {
         if validate_only || (after == before && !covers_other_logs) {
             return Ok(HandlerOutcome::Done(Reply::Done));
         }
-        let shown = change.show(&before, &after);
+        let rendered = change.show(&before, &after);
         let outcome = if covers_other_logs {
             let change = (change.of_settings(&after), Some(after.kafka));
             self.change_dead_letters(cx, partitions, op, name, change, Reply::Done)?
         } else {
             partitions.named_mut(name).expect("just found").alter_configs(cx, op.id, change.clone())
         };
-        audit_configs(cx, &op.caller, name, &shown);
+        audit_configs(cx, &op.caller, name, &rendered);
         Ok(outcome)
     }
 

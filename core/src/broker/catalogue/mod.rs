@@ -157,7 +157,7 @@ impl Catalogue {
                 self.dead_letter_step_ended(cx, &name, Ok(()));
                 cx.notify(Notice::TopicCreated(name.clone()));
                 cx.notify(Notice::Wake(WakeCondition::Topic(name)));
-                cx.notify(Notice::Room);
+                cx.notify(Notice::FreeSpace);
             }
             Some(CatalogueResult::Creation { name, releases, result: Err(error) }) => {
                 self.creating.remove(&name);
@@ -167,9 +167,10 @@ impl Catalogue {
                     if name == layout::KAFKA_COMMITS && partitions.storage().disk.helps_retry(&error, releases) {
                         return cx.notify(Notice::Wake(WakeCondition::Topic(name)));
                     }
-                    let refusal = RequestError::new(Code::DiskFull, format!("topic {name} could not be made: {error}"));
-                    self.dead_letter_step_ended(cx, &name, Err(refusal.clone()));
-                    cx.notify(Notice::RefuseWaiters(WakeCondition::Topic(name), refusal));
+                    let request_error =
+                        RequestError::new(Code::DiskFull, format!("topic {name} could not be made: {error}"));
+                    self.dead_letter_step_ended(cx, &name, Err(request_error.clone()));
+                    cx.notify(Notice::RefuseWaiters(WakeCondition::Topic(name), request_error));
                 }
             }
             Some(CatalogueResult::Partition { topic, partition, result }) => {
@@ -200,9 +201,9 @@ impl Catalogue {
             return Ok(wait);
         }
         let are_its = |partition: &Partition| {
-            let [its, wanted] = [partition.toml().settings, settings];
+            let [its, requested] = [partition.toml().settings, settings];
             let count = settings.get(Setting::Partitions).unwrap_or(partition.count().into());
-            its.with(Setting::Partitions, partition.count().into()) == wanted.with(Setting::Partitions, count)
+            its.with(Setting::Partitions, partition.count().into()) == requested.with(Setting::Partitions, count)
                 && (config.kafka.is_empty() || config.kafka == partition.toml().kafka_configs)
         };
         match partitions.named(name) {
@@ -237,7 +238,7 @@ impl Catalogue {
         let (TopicConfig { settings, kafka }, maker) = (config.into(), op.caller.address());
         let settings = settings_of_new(cx, partitions, name, settings)?;
         if settings.partitions() == 1 {
-            return self.begin_log(cx, partitions, name, TopicConfig { settings, kafka }, maker, op.continues_ids);
+            return self.begin_log(cx, partitions, name, TopicConfig { settings, kafka }, maker, op.is_of_redis);
         }
         let folder = &*names::folder(name);
         if partitions.quarantined().contains_key(folder) {
@@ -413,7 +414,7 @@ impl Catalogue {
     /// Sets the timer that checks the age of messages and segments. The topic with the shortest time limit decides: there
     /// are eight checks within its limit. There is at least one check a minute, so that a change of the wall clock is
     /// noticed.
-    pub(super) fn arm_age<'a>(&mut self, cx: &mut Context, partitions: impl Iterator<Item = &'a Partition>) {
+    pub(super) fn set_age_timer<'a>(&mut self, cx: &mut Context, partitions: impl Iterator<Item = &'a Partition>) {
         const MIN_MS: u64 = 10;
         const MAX_MS: u64 = 60_000;
         let limit_ms = partitions.filter_map(|partition| partition.log().age_interval_ms()).min();
@@ -430,7 +431,7 @@ impl Catalogue {
                 cx.pump_soon(log.key());
             }
         }
-        self.arm_age(cx, partitions.iter());
+        self.set_age_timer(cx, partitions.iter());
     }
 }
 

@@ -24,7 +24,7 @@ pub(super) struct StreamsFile {
 impl StreamsFile {
     /// Notes the deletion of a topic whose first log takes no more messages. Only Redis's `DEL` leaves its end.
     /// Returns the changes that the deletion has to wait for.
-    pub(super) fn note_deletion(&mut self, cx: &Context, log: &LogHandle, is_by_redis: bool) -> u64 {
+    pub(super) fn record_deletion(&mut self, cx: &Context, log: &LogHandle, is_by_redis: bool) -> u64 {
         let mut streams = log.storage().deleted_streams.borrow_mut();
         if is_by_redis && log.next().0 > 0 {
             streams.add(log.name(), log.next().0, cx.io.now().wall_ms);

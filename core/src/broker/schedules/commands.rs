@@ -62,7 +62,7 @@ impl Scheduling<'_> {
             TransactionNotBegun::Refused(error) => Err(error),
             TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
             TransactionNotBegun::OverTotal(log, over) => {
-                capacity::make_room_for_publish(self.cx, self.partitions, &log, &over)
+                capacity::free_space_for_publish(self.cx, self.partitions, &log, &over)
             }
         })
     }
@@ -71,7 +71,7 @@ impl Scheduling<'_> {
     /// its write, and nobody knows when there is room again. So its client is told, and does not wait (P22).
     pub(in crate::broker) fn refuse_unstored_changes(&mut self, key: LogKey) {
         let log = self.partitions.named(SCHEDULES).map(|partition| partition.log()).filter(|log| log.key() == key);
-        let Some(waiting) = log.and_then(LogHandle::take_waiters_without_room) else { return };
+        let Some(waiting) = log.and_then(LogHandle::take_waiters_without_space) else { return };
         let error = RequestError::new(Code::DiskFull, NOT_STORED);
         for operation in waiting {
             self.cx.outbox.refuse(operation, error.clone());
@@ -84,8 +84,8 @@ impl Scheduling<'_> {
         if let Some(log) = self.log_with_unforced_changes() {
             return TransactionNotBegun::Wait(WakeCondition::Durable(log.key().partition));
         }
-        let sentence = format!("topic {} has no schedule {}; plimsoll schedule list shows all", key.topic, key.name);
-        RequestError::new(ErrorKind::NoSchedule, sentence).into()
+        let message = format!("topic {} has no schedule {}; plimsoll schedule list shows all", key.topic, key.name);
+        RequestError::new(ErrorKind::NoSchedule, message).into()
     }
 
     fn log_with_unforced_changes(&self) -> Option<&LogHandle> {
@@ -120,24 +120,31 @@ impl Scheduling<'_> {
     }
 
     /// The definition as it is stored. Fails if no run of it could be published.
-    fn checked(&mut self, key: &ScheduleKey, wanted: &ScheduleDefinition) -> Result<ScheduleDefinition, RequestError> {
+    fn checked(
+        &mut self,
+        key: &ScheduleKey,
+        requested: &ScheduleDefinition,
+    ) -> Result<ScheduleDefinition, RequestError> {
         let wrong = |reason: String| RequestError::new(Code::BadRequest, reason + "; nothing was changed");
-        let recurrence = self.schedules.table.recurrence_of(wanted).map_err(wrong)?;
+        let recurrence = self.schedules.table.recurrence_of(requested).map_err(wrong)?;
         if recurrence.next_after(self.now_ms()).is_none() {
             // That search has gone through thousands of years.
             self.cx.io.spend(32 * meter::TURN);
-            return Err(wrong(format!("the cron pattern \"{}\" never matches; check its day and month", wanted.cron)));
+            return Err(wrong(format!(
+                "the cron pattern \"{}\" never matches; check its day and month",
+                requested.cron
+            )));
         }
-        let bytes = wanted.message_bytes();
+        let bytes = requested.message_bytes();
         if bytes > MESSAGE_BYTES_MAX {
-            let sentence =
+            let message =
                 format!("the job of a schedule has at most {MESSAGE_BYTES_MAX} bytes, not {bytes}; send less");
-            return Err(RequestError::new(Code::TooLarge, sentence));
+            return Err(RequestError::new(Code::TooLarge, message));
         }
-        self.partitions.check_priority(&key.topic, wanted.priority)?;
-        let job = job_of(key, wanted, self.now_ms(), false);
+        self.partitions.check_priority(&key.topic, requested.priority)?;
+        let job = job_of(key, requested, self.now_ms(), false);
         self.partitions.topic(&key.topic)?.log().check_publish(&job)?;
-        Ok(ScheduleDefinition { zone: recurrence.zone_name().into(), ..wanted.clone() })
+        Ok(ScheduleDefinition { zone: recurrence.zone_name().into(), ..requested.clone() })
     }
 
     fn check_room(
@@ -151,8 +158,8 @@ impl Scheduling<'_> {
             return Err(RequestError::new(Code::DiskFull, "the disk is full, so no schedule can be set; make room"));
         }
         if before.is_none() && self.schedules.table.len() >= SCHEDULES_MAX {
-            let sentence = format!("there are {SCHEDULES_MAX} schedules, the most that a broker can have; delete some");
-            return Err(RequestError::new(Code::BadRequest, sentence));
+            let message = format!("there are {SCHEDULES_MAX} schedules, the most that a broker can have; delete some");
+            return Err(RequestError::new(Code::BadRequest, message));
         }
         let bytes_before = before.map_or(0, |before| memory_of(key, &before.definition));
         let added_bytes = memory_of(key, &schedule.definition).saturating_sub(bytes_before);
@@ -175,7 +182,7 @@ impl Scheduling<'_> {
         self.schedules.changed_until = self.store(key, Some(&schedule))?;
         audit_schedule(self.cx, &op.caller, if pauses { "SCHEDULE_PAUSED" } else { "SCHEDULE_RESUMED" }, key, None);
         self.schedules.table.entry(key).update(schedule);
-        self.schedules.table.plan(key, Some(AT_ONCE));
+        self.schedules.table.set_next_check(key, Some(AT_ONCE));
         Ok(self.reply(op, key, true))
     }
 
@@ -196,12 +203,12 @@ impl Scheduling<'_> {
     ) -> Result<HandlerOutcome, TransactionNotBegun> {
         // The schedule remembers only its latest job, so later runs would overlap the earlier one too.
         if let Some(queue) = blocking_queue(self.partitions, key, &before) {
-            let sentence = format!(
+            let message = format!(
                 "schedule {} skips overlaps, and work queue {queue} has not finished its last job; wait for that, or \
                  publish the job yourself",
                 key.name
             );
-            return Err(RequestError::new(Code::GroupBusy, sentence).into());
+            return Err(RequestError::new(Code::GroupBusy, message).into());
         }
         let job = job_of(key, &before.definition, self.now_ms(), false);
         let (id, offset) = self.publish(key, before, &job)?;
@@ -210,9 +217,9 @@ impl Scheduling<'_> {
         if op.knows_partitions && partition.count() > 1 {
             self.cx.outbox.push(op.id, Output::Label(PartitionLabel::Index(partition.index())));
         }
-        let asked = self.cx.default_level();
-        let reply = PendingReply::Published { batch: None, since: op.received, asked };
-        partition.log().wait(self.cx.awaited_level(asked), offset, op.id, reply);
+        let requested = self.cx.default_level();
+        let reply = PendingReply::Published { batch: None, since: op.received, requested };
+        partition.log().wait(self.cx.awaited_level(requested), offset, op.id, reply);
         Ok(HandlerOutcome::Pending)
     }
 

@@ -122,7 +122,7 @@ impl Scheduling<'_> {
     /// Stores a schedule without a job, or with `None` its removal. Returns the offset after that message.
     fn store(&mut self, key: &ScheduleKey, schedule: Option<&Schedule>) -> Result<Offset, TransactionNotBegun> {
         let log = self.log()?;
-        let admission = log.admit(Sender::Patient(BROKER), &mut None, &note(key, schedule));
+        let admission = log.admit(Sender::Patient(BROKER), &mut None, &schedule_message(key, schedule));
         self.cx.pump_soon(log.key());
         match admission {
             Admission::Admitted(offset) => {
@@ -131,13 +131,15 @@ impl Scheduling<'_> {
             }
             Admission::Refused(error) => Err(TransactionNotBegun::Refused(error)),
             Admission::OverTotal(over) => Err(TransactionNotBegun::OverTotal(log, over)),
-            Admission::Wait | Admission::Known(_) => Err(TransactionNotBegun::Wait(WakeCondition::Room(log.key()))),
+            Admission::Wait | Admission::Known(_) => {
+                Err(TransactionNotBegun::Wait(WakeCondition::FreeSpace(log.key())))
+            }
         }
     }
 }
 
 /// The message for the log of schedules.
-fn note(key: &ScheduleKey, schedule: Option<&Schedule>) -> Publish {
+fn schedule_message(key: &ScheduleKey, schedule: Option<&Schedule>) -> Publish {
     Publish {
         topic: None,
         level: Level::Durable,

@@ -4,7 +4,7 @@
 //! before the start, or from a jump of the clock, only the latest is published.
 
 use super::table::{AT_ONCE, Delay};
-use super::{Scheduling, has_lost_topic, note};
+use super::{Scheduling, has_lost_topic, schedule_message};
 use crate::api::{Attributes, Body, Content, Level, Publish, TopicPartition};
 use crate::broker::{BrokerTaskResult, capacity};
 use crate::budget::meter;
@@ -57,8 +57,8 @@ impl Scheduling<'_> {
         while self.cx.is_serving()
             && let Some((_, key)) = self.schedules.table.next().filter(|(at_ms, _)| *at_ms <= self.now_ms()).cloned()
         {
-            let next_ms = self.attend(&key);
-            self.schedules.table.plan(&key, next_ms);
+            let next_ms = self.publish_due_runs(&key);
+            self.schedules.table.set_next_check(&key, next_ms);
             if self.cx.io.spend(SCHEDULE_WORK) {
                 self.schedules.awaits_turn = true;
                 self.tasks.spawn(self.cx, None, |io| async move {
@@ -74,7 +74,7 @@ impl Scheduling<'_> {
     pub(in crate::broker) fn topic_deleted(&mut self, topic: &str) {
         for key in self.schedules.table.keys_of(topic) {
             self.schedules.table.entry(&key).is_topic_deleted = true;
-            self.schedules.table.plan(&key, Some(AT_ONCE));
+            self.schedules.table.set_next_check(&key, Some(AT_ONCE));
         }
         self.set_timer();
     }
@@ -96,18 +96,18 @@ impl Scheduling<'_> {
         schedules.watching_since_ms = schedules.watching_since_ms.min(now_ms);
         if step_ms < -SMALL_STEP_MS {
             self.cx.io.spend(schedules.table.len() as u64 * meter::ENTRY);
-            schedules.table.plan_all_at_once();
+            schedules.table.check_all_at_once();
         }
     }
 
     /// Does what a schedule needs now, and returns when it needs attention next.
-    fn attend(&mut self, key: &ScheduleKey) -> Option<i64> {
+    fn publish_due_runs(&mut self, key: &ScheduleKey) -> Option<i64> {
         let (now_ms, watching_since_ms) = (self.now_ms(), self.schedules.watching_since_ms);
         let entry = self.schedules.table.entry(key);
         if has_lost_topic(self.partitions, key, &entry.stored) {
             return self.remove_with_topic(key);
         }
-        entry.note_clock(watching_since_ms, now_ms);
+        entry.track_clock(watching_since_ms, now_ms);
         let recurrence = entry.recurrence.as_ref().ok().filter(|_| !entry.stored.is_paused)?;
         let mut due_ms = recurrence.next_after(entry.counts_after(now_ms))?;
         if due_ms > now_ms {
@@ -166,7 +166,7 @@ impl Scheduling<'_> {
         if known.is_some() {
             self.store(key, Some(&schedule))?;
         } else {
-            let note = note(key, Some(&schedule));
+            let note = schedule_message(key, Some(&schedule));
             self.commit_log.publish_run(self.cx, self.partitions, (&log, job), (&schedules, &note))?;
             self.cx.io.spend(2 * meter::bytes(schedule.definition.value.len()));
             self.schedules.published += 1;
@@ -179,12 +179,12 @@ impl Scheduling<'_> {
 
     /// Notes why a run is not published, and returns when to try again.
     fn postpone(&mut self, key: &ScheduleKey, due_ms: i64, obstacle: TransactionNotBegun) -> i64 {
-        let refusal = match obstacle {
+        let request_error = match obstacle {
             TransactionNotBegun::Wait(_) => None,
             TransactionNotBegun::Refused(error) => Some(error),
-            TransactionNotBegun::OverTotal(_, over) => capacity::make_room(self.cx, self.partitions, &over).err(),
+            TransactionNotBegun::OverTotal(_, over) => capacity::free_space(self.cx, self.partitions, &over).err(),
         };
-        let reason = refusal.map(|error| names::unescape_in_sentence(&error.sentence));
+        let reason = request_error.map(|error| names::unescape_in_error_message(&error.message));
         let is_new = self.schedules.table.entry(key).delay.as_ref().is_none_or(|delay| delay.reason.is_none());
         if let Some(reason) = reason.as_ref().filter(|_| is_new && self.cx.now() >= self.schedules.next_warning) {
             self.schedules.next_warning = self.cx.now().after_ms(WARNING_MS);

@@ -46,7 +46,7 @@ impl ScheduleEntry {
     }
 
     /// Remembers from when runs count on a clock that was set back, until that clock jumps again.
-    pub(super) fn note_clock(&mut self, watching_since_ms: i64, now_ms: i64) {
+    pub(super) fn track_clock(&mut self, watching_since_ms: i64, now_ms: i64) {
         self.set_back_ms.take_if(|time_ms| !(watching_since_ms..=now_ms).contains(time_ms));
         if self.stored.after_ms > now_ms {
             self.set_back_ms.get_or_insert(now_ms);
@@ -126,12 +126,12 @@ impl ScheduleTable {
             agenda_ms: None,
         };
         self.entries.insert(key.clone(), Box::new(entry));
-        self.plan(key, Some(AT_ONCE));
+        self.set_next_check(key, Some(AT_ONCE));
         self.recount();
     }
 
     pub(super) fn remove(&mut self, key: &ScheduleKey) {
-        self.plan(key, None);
+        self.set_next_check(key, None);
         if let Some(entry) = self.entries.remove(key) {
             self.entry_bytes -= memory_of(key, &entry.stored.definition);
         }
@@ -146,7 +146,7 @@ impl ScheduleTable {
     }
 
     /// Says when a schedule needs attention next. `None`: only when a client changes it.
-    pub(super) fn plan(&mut self, key: &ScheduleKey, time_ms: Option<i64>) {
+    pub(super) fn set_next_check(&mut self, key: &ScheduleKey, time_ms: Option<i64>) {
         let Some(entry) = self.entries.get_mut(key) else { return };
         if let Some(before_ms) = core::mem::replace(&mut entry.agenda_ms, time_ms) {
             self.agenda.remove(&(before_ms, key.clone()));
@@ -154,7 +154,7 @@ impl ScheduleTable {
         self.agenda.extend(time_ms.map(|time_ms| (time_ms, key.clone())));
     }
 
-    pub(super) fn plan_all_at_once(&mut self) {
+    pub(super) fn check_all_at_once(&mut self) {
         self.agenda = self.entries.keys().map(|key| (AT_ONCE, key.clone())).collect();
         self.entries.values_mut().for_each(|entry| entry.agenda_ms = Some(AT_ONCE));
     }

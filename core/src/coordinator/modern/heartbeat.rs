@@ -108,7 +108,7 @@ impl ModernGroup {
         }
         let mut membership = self.advance(cx, id, heartbeat, conditions);
         if self.has_changed {
-            self.changes.note(&membership.member, self.members.len());
+            self.changes.add_member(&membership.member, self.members.len());
         }
         // Before the restart, 0.4.0 may have told it to revoke partitions without storing that.
         if is_first && membership.assignment.is_none() {
@@ -172,7 +172,7 @@ impl ModernGroup {
             let member = self.members.get_mut(&heartbeat.member).expect("it was found");
             member.state.epoch = MemberHeartbeat::PAUSE;
             member.release_surplus(&mut self.taken);
-            self.changes.note(&heartbeat.member, self.members.len());
+            self.changes.add_member(&heartbeat.member, self.members.len());
             self.has_changed = true;
         } else {
             self.remove(&heartbeat.member);

@@ -170,7 +170,7 @@ impl ModernGroup {
     /// Frees its partitions.
     fn remove(&mut self, id: &str) -> Option<Box<ModernMember>> {
         let member = self.members.remove(id)?;
-        self.changes.note(id, self.members.len());
+        self.changes.add_member(id, self.members.len());
         for partition in member.state.owned() {
             self.taken.remove(partition);
         }
@@ -226,7 +226,7 @@ impl ModernGroup {
         for ((id, member), target) in members.into_iter().zip(targets) {
             member.target = target;
             if member.is_paused() && member.release_surplus(&mut self.taken) {
-                self.changes.note(id, count);
+                self.changes.add_member(id, count);
             }
         }
     }

@@ -107,11 +107,11 @@ impl Coordinator {
             self.append_end(cx, storage, id, &mut next, op)
         } else {
             // A transaction begins only with the space for its abort.
-            log.keep_room_for(self.transactions.ids.outcomes_with(id, &next));
+            log.keep_space_for(self.transactions.ids.outcomes_with(id, &next));
             self.append_state(cx, storage.partitions, id, &next).map(|()| Vec::new())
         };
-        let unmarked = appended.inspect_err(|_| log.keep_room_for(self.transactions.ids.outcomes))?;
-        log.storage().sharing.note_transaction();
+        let unmarked = appended.inspect_err(|_| log.keep_space_for(self.transactions.ids.outcomes))?;
+        log.storage().sharing.record_transaction();
         self.store.hold_offsets(&next.parts);
         let mut entry = self.transactions.ids.take(id).unwrap_or_default();
         assert!(entry.change.is_none(), "an id has one change at a time");
@@ -176,7 +176,7 @@ impl Coordinator {
         let mut unmarked = Vec::new();
         let own = own_partition(storage.partitions).log().clone();
         // Only from here on may a frame take the space that was kept for this outcome.
-        own.keep_room_for(self.transactions.ids.outcomes_with(id, next));
+        own.keep_space_for(self.transactions.ids.outcomes_with(id, next));
         if logs.is_empty() || !append_record(cx, storage, decision, &logs, &batch, op)? {
             self.append_outcome(cx, &own, &batch)?;
             unmarked.extend(logs.iter().map(LogHandle::key));
@@ -199,7 +199,7 @@ impl Coordinator {
                 Ok(())
             }
             Admission::Refused(error) => Err(error.into()),
-            _ => Err(NotDone::Wait(WakeCondition::Room(own.key()))),
+            _ => Err(NotDone::Wait(WakeCondition::FreeSpace(own.key()))),
         }
     }
 
@@ -213,7 +213,7 @@ impl Coordinator {
         let mut batch = CommitBatch::default();
         push_id(&mut batch.batch, id, Some(state));
         if !self.store.append_as(cx, partitions, batch, &mut self.transactions.sender)? {
-            return Err(wait_for_room(partitions));
+            return Err(wait_for_space(partitions));
         }
         Ok(())
     }
@@ -276,8 +276,8 @@ pub(super) fn answer(cx: &mut Context, operation: OperationId, result: Result<Re
     }
 }
 
-pub(super) fn wait_for_room(partitions: &mut Partitions) -> NotDone {
-    NotDone::Wait(WakeCondition::Room(own_partition(partitions).log().key()))
+pub(super) fn wait_for_space(partitions: &mut Partitions) -> NotDone {
+    NotDone::Wait(WakeCondition::FreeSpace(own_partition(partitions).log().key()))
 }
 
 /// 0 if the wall clock was set back before that time.

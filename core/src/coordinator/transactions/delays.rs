@@ -31,11 +31,11 @@ impl DelayGuard {
         self.coordinator
     }
 
-    pub(super) fn note_add(&mut self, op: &Operation) {
+    pub(super) fn track_add(&mut self, op: &Operation) {
         self.move_coordinator(op.id.connection);
     }
 
-    pub(super) fn note_abort(&mut self, op: &Operation, now: Instant) {
+    pub(super) fn track_abort(&mut self, op: &Operation, now: Instant) {
         self.move_coordinator(op.id.connection);
         self.last_abort = Some(now);
     }

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::format::transactional_id::{IdState, TransactionParts};
 use crate::io::LogKey;
-use crate::log::abort_room::AbortFrames;
+use crate::log::abort_space::AbortFrames;
 use crate::log::storage::Sharing;
 use crate::operation::{LastBatchId, Operation};
 use crate::ordered::{OrderedMap, OrderedSet};

@@ -48,8 +48,8 @@ impl Coordinator {
             // The next start writes it, and the client repeats its request then.
             let change = marker.owner.and_then(|id| self.transactions.ids.known_mut(&id).change.as_mut());
             if let Some((operation, _)) = change.and_then(|change| change.reply.take()) {
-                let refusal = cx.refusal();
-                cx.outbox.refuse(operation, refusal);
+                let error = cx.not_serving_error();
+                cx.outbox.refuse(operation, error);
             }
             return;
         }
@@ -60,7 +60,7 @@ impl Coordinator {
             return;
         };
         cx.pump_soon(key);
-        if log.make_room_for_marker().is_some() {
+        if log.find_space_for_marker().is_some() {
             self.transactions.markers.queued.push_back(marker);
         } else {
             let TransactionOutcome { transaction, producer_epoch, commits } = marker.decision;
@@ -75,12 +75,12 @@ impl Coordinator {
 
     /// Some log may take more than before.
     #[inline]
-    pub(crate) fn room_changed(&mut self, cx: &mut Context, partitions: &Partitions) {
+    pub(crate) fn free_space_changed(&mut self, cx: &mut Context, partitions: &Partitions) {
         if !self.transactions.markers.queued.is_empty() {
             self.retry_markers(cx, partitions, RETRIES_MAX);
         }
-        if self.transactions.waits_for_room {
-            self.transactions.waits_for_room = false;
+        if self.transactions.waits_for_space {
+            self.transactions.waits_for_space = false;
             self.transactions.set_timer(cx);
         }
     }

@@ -58,7 +58,7 @@ pub(super) struct Transactions {
     pub(super) last_break: u64,
     timer: Option<Instant>,
     /// The timer could not store an abort.
-    waits_for_room: bool,
+    waits_for_space: bool,
     /// The ids whose transaction from an earlier process has timed out without the offsets that it had announced, and
     /// until when their producers may still come (see `awaits_offsets`).
     overdue_offsets: OrderedMap<Arc<str>, Instant>,
@@ -84,7 +84,7 @@ impl Transactions {
             sender: None,
             last_break: 0,
             timer: None,
-            waits_for_room: false,
+            waits_for_space: false,
             overdue_offsets: OrderedMap::new(),
             committed: 0,
             aborted: 0,
@@ -124,8 +124,8 @@ impl NotDone {
 }
 
 impl From<KafkaError> for NotDone {
-    fn from(refusal: KafkaError) -> NotDone {
-        NotDone::Failed(refusal.into())
+    fn from(error: KafkaError) -> NotDone {
+        NotDone::Failed(error.into())
     }
 }
 

@@ -35,7 +35,7 @@ impl Coordinator {
     pub(in crate::coordinator) fn recover_transactions(&mut self, cx: &mut Context, partitions: &Partitions) {
         let mut unmarked = find_unmarked(partitions);
         if !unmarked.is_empty() {
-            partitions.storage().sharing.note_transaction();
+            partitions.storage().sharing.record_transaction();
         }
         let mut markers = Vec::new();
         for (id, loaded) in self.load.take_transactional_ids() {
@@ -62,7 +62,7 @@ impl Coordinator {
                     entry.is_revoked |= partition.log().is_removing_records(transaction);
                 }
                 self.store.hold_offsets(&entry.state.parts);
-                partitions.storage().sharing.note_transaction();
+                partitions.storage().sharing.record_transaction();
             }
             let markers_before = markers.len();
             for &transaction in &entry.state.commits {
@@ -88,8 +88,8 @@ impl Coordinator {
         }
         if let Some(own) = partitions.named(KAFKA_COMMITS) {
             let log = own.log();
-            log.keep_room_for(self.transactions.ids.outcomes);
-            log.regain_abort_room();
+            log.keep_space_for(self.transactions.ids.outcomes);
+            log.regain_abort_space();
         }
         for marker in markers {
             self.write_marker(cx, partitions, marker);

@@ -1,6 +1,6 @@
 //! The rules of the protocol (KIP-98, KIP-360, KIP-447): which request leads to which state.
 
-use super::changes::{AbortReason, ChangeRequester, REVOKED_EPOCH, answer, ms_since, report_abort, wait_for_room};
+use super::changes::{AbortReason, ChangeRequester, REVOKED_EPOCH, answer, ms_since, report_abort, wait_for_space};
 use super::ids::{ID_BYTES, IdEntry, memory_of};
 use super::{NotDone, TransactionStorage, partitions_of};
 use crate::api::{Commit, Content, MemberIdentity, Publish, Reply, TopicPartition, TransactionCommand};
@@ -216,7 +216,7 @@ impl Coordinator {
 
     fn add(&mut self, call: &mut IdRequest<'_, '_>, next: IdState) -> Result<(), NotDone> {
         self.store_if_changed(call, next, Reply::Done)?;
-        self.transactions.ids.known_mut(call.id).delays.note_add(call.op);
+        self.transactions.ids.known_mut(call.id).delays.track_add(call.op);
         Ok(())
     }
 
@@ -241,11 +241,11 @@ impl Coordinator {
                 Ok(()) | Err(KafkaError::Rebalancing) => {}
                 // Producers know only the errors of classic groups.
                 Err(KafkaError::StaleEpoch) => return Err(KafkaError::OldGeneration.into()),
-                Err(refusal) => return Err(refusal.into()),
+                Err(error) => return Err(error.into()),
             }
         }
         let staged = self.store.stage(call.cx, partitions, group, commits)?;
-        offsets.extend(staged.ok_or_else(|| wait_for_room(partitions))?);
+        offsets.extend(staged.ok_or_else(|| wait_for_space(partitions))?);
         self.store_if_changed(call, next, Reply::Done)
     }
 
@@ -268,7 +268,7 @@ impl Coordinator {
             IdState { stage, parts: TransactionParts::default(), commits: entry.state.commits.clone(), ..entry.state };
         self.store_if_changed(call, next, Reply::Done)?;
         if !commits {
-            self.transactions.ids.known_mut(call.id).delays.note_abort(call.op, call.cx.now());
+            self.transactions.ids.known_mut(call.id).delays.track_abort(call.op, call.cx.now());
         }
         Ok(())
     }
@@ -308,7 +308,7 @@ fn is_complete(partitions: &mut Partitions, state: &IdState) -> Result<bool, Req
                 return Ok(false);
             }
             Err(error) if exists || error.is(Code::Corrupt) => {
-                return Err(RequestError::new(Code::Corrupt, error.sentence));
+                return Err(RequestError::new(Code::Corrupt, error.message));
             }
             _ => {}
         }

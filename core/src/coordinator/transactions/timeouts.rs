@@ -31,10 +31,10 @@ fn lacks_offsets(entry: &IdEntry) -> bool {
 impl Transactions {
     /// Sets the timer for the next thing to do.
     pub(in crate::coordinator) fn set_timer(&mut self, cx: &mut Context) {
-        self.arm_not_before(cx, cx.now());
+        self.set_timer_not_before(cx, cx.now());
     }
 
-    fn arm_not_before(&mut self, cx: &mut Context, earliest: Instant) {
+    fn set_timer_not_before(&mut self, cx: &mut Context, earliest: Instant) {
         let now = cx.now();
         let timeout = self.ids.deadlines.first().map(|(at, _)| if *at > now { *at } else { earliest });
         let expiry = self.expiry.ms_left(cx, &self.ids).map(|ms| now.after_ms(ms.max(PAUSE_MS)));
@@ -102,7 +102,7 @@ impl Coordinator {
                 self.transactions.overdue_offsets.insert(id.clone(), cx.now().after_ms(OVERDUE_OFFSETS_MS));
             }
             if self.fence(cx, storage, &id, reason, None).is_err() {
-                self.transactions.waits_for_room = true;
+                self.transactions.waits_for_space = true;
                 break;
             }
         }
@@ -112,7 +112,7 @@ impl Coordinator {
         }
         self.transactions.expiry.report_if_due(cx);
         self.transactions.timer = None;
-        self.transactions.arm_not_before(cx, cx.now().after_ms(PAUSE_MS));
+        self.transactions.set_timer_not_before(cx, cx.now().after_ms(PAUSE_MS));
     }
 
     /// If a crash loses the tombstones, the ids come back as they were, and expire again.

@@ -92,7 +92,7 @@ impl Copies {
         }
         if let Some(record) = self.relay.record_at(0) {
             let followers = self.copies.values_mut().filter_map(|copy| copy.follower.as_mut());
-            followers.for_each(|follower| follower.note_acknowledged(record.acknowledged));
+            followers.for_each(|follower| follower.set_acknowledged(record.acknowledged));
         }
     }
 

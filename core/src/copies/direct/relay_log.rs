@@ -97,8 +97,8 @@ impl RelayLog {
         self.channel.close();
     }
 
-    /// Follows what the primary says on the link, in answer to the message that was sent at `asked`.
-    pub(crate) fn heard(&mut self, cx: &mut Context, primary: RelayState, asked: Instant) {
+    /// Follows what the primary says on the link, in answer to the message that was sent at `requested_at`.
+    pub(crate) fn heard(&mut self, cx: &mut Context, primary: RelayState, requested_at: Instant) {
         let own = self.session.as_ref().and_then(|session| session.id);
         let (named, is_settled) = match primary {
             RelayState::Unknown => (None, false),
@@ -107,12 +107,12 @@ impl RelayLog {
             RelayState::Open(id) => (Some(id), own == Some(id)),
         };
         // The primary has closed the connection, and the network has lost that.
-        let is_known = |session: &RelayLogSession| session.connected.after_ms(HANDSHAKE_MS) <= asked;
+        let is_known = |session: &RelayLogSession| session.connected.after_ms(HANDSHAKE_MS) <= requested_at;
         if self.session.as_ref().is_some_and(is_known) && (named.is_none() || named != own) {
             return self.close(cx.now());
         }
         // An answer to an earlier question may not know of the last session.
-        if is_settled && self.tasks.is_empty() && self.unswept_since.take_if(|since| *since < asked).is_some() {
+        if is_settled && self.tasks.is_empty() && self.unswept_since.take_if(|since| *since < requested_at).is_some() {
             self.tasks.spawn(cx, None, |io| async move { RelayResult::Swept(sweep(&io.on_copy(HOME), own).await) });
         }
         let is_free = self.session.is_none() && self.tasks.is_empty() && self.not_before <= cx.now();

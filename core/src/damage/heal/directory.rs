@@ -210,7 +210,7 @@ impl DirectoryHealer {
         }
         let mut findings = inspect(&self.io, config).await;
         let logs = findings.iter().flat_map(|found| &found.topics).flat_map(LogInspection::with_queues);
-        let whole: Vec<_> = logs.filter(|log| log.conclusion != Conclusion::Corrupt && !log.is_unfinished()).collect();
+        let intact: Vec<_> = logs.filter(|log| log.conclusion != Conclusion::Corrupt && !log.is_unfinished()).collect();
         for source in &mut self.sources {
             source.has_only_followed = self.mode == HealMode::Start
                 && !self.is_takeover
@@ -218,12 +218,12 @@ impl DirectoryHealer {
             if self.was_primary {
                 source.open_unfinished(&self.history).await;
             }
-            source.may_undo_deletion = source.has_missed_deletion(&self.history, &whole);
-            source.limit_if_compacted(&self.history, &whole).await;
-            source.limit_if_far_ahead(&self.history, &whole).await;
+            source.may_undo_deletion = source.has_missed_deletion(&self.history, &intact);
+            source.limit_if_compacted(&self.history, &intact).await;
+            source.limit_if_far_ahead(&self.history, &intact).await;
             // A copy that has only followed this directory has no dead letters that are missing here.
             if self.is_takeover || source.has_missed_start(&self.history) {
-                source.limit_dead_letters(&self.history, &whole).await;
+                source.limit_dead_letters(&self.history, &intact).await;
             }
         }
         for _ in 0..ROUNDS_MAX {
@@ -369,17 +369,17 @@ impl DirectoryHealer {
         self.unfetched.clear();
         for dirs in &round.suspects {
             // Whether the topic is intact, and whether it has all that its copies have.
-            let (mut is_whole, mut has_all) = (true, true);
+            let (mut is_intact, mut has_all) = (true, true);
             for dir in dirs {
                 let log = round.found.get(dir).copied().filter(|log| !log.is_unfinished());
                 let is_there = log.is_some() || (!round.is_inspected && self.io.list(dir).await.is_ok());
                 let is_leaving = round.leftovers.contains(&layout::tmp(dir));
                 if !layout::is_queue(dir) {
                     has_all = self.heal(config, stage, dir, log, is_there, is_leaving).await?;
-                    is_whole =
+                    is_intact =
                         has_all || (is_there && (self.mode != HealMode::Start || !self.unhealed.contains_key(dir)));
                 // An intact journal must not get ahead of its topic.
-                } else if has_all || (is_whole && log.is_none_or(|log| log.conclusion == Conclusion::Corrupt)) {
+                } else if has_all || (is_intact && log.is_none_or(|log| log.conclusion == Conclusion::Corrupt)) {
                     self.heal(config, stage, dir, log, is_there, is_leaving).await?;
                 }
             }
@@ -404,7 +404,8 @@ impl DirectoryHealer {
             // The number of partitions only grows, so within an epoch the file with the highest number is the newest.
             let (mut most, mut newest) = (count, None);
             for source in self.sources.iter().filter(|it| it.ancestor(&self.history) == Some(self.history.epoch())) {
-                let file = MetadataFile::Toml.whole(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
+                let file =
+                    MetadataFile::Toml.read_intact(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
                 if let Some(mut toml) = TopicToml::parse(&file).ok().filter(|toml| toml.settings.partitions() > most) {
                     most = toml.settings.partitions();
                     toml.settings.set(Setting::Partitions, Some(most.min(last + 1).into()));
@@ -553,9 +554,9 @@ impl DirectoryHealer {
             is_new: takes_stale && self.mode == HealMode::Start,
             is_takeover,
         };
-        let plan = suspect.plan(&self.sources).await?;
+        let plan = suspect.plan_healing(&self.sources).await?;
         let (files, before) = (plan.files(dir), self.healed.len());
-        let is_wanted = match self.mode {
+        let is_requested = match self.mode {
             HealMode::Start => plan.is_complete() && !files.is_empty(),
             HealMode::Repair => {
                 !files.is_empty()
@@ -567,7 +568,7 @@ impl DirectoryHealer {
                 false
             }
         };
-        if is_wanted && takes_stale && !suspect.is_new && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        if is_requested && takes_stale && !suspect.is_new && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
             // A stale copy can lack records of an open transaction, which must not commit then (P24). The repair's
             // epoch is written first, because after the heal the log looks intact.
             let mut repaired = history.clone();
@@ -576,8 +577,11 @@ impl DirectoryHealer {
             self.outdated.insert(dir.into());
             RepairMarker::write_outdated(io, &self.outdated).await?;
         }
-        let done =
-            if is_wanted { suspect.carry_out(&plan, stage, &mut self.aside, &mut self.healed).await } else { Ok(true) };
+        let done = if is_requested {
+            suspect.carry_out(&plan, stage, &mut self.aside, &mut self.healed).await
+        } else {
+            Ok(true)
+        };
         if !stage.is_deferred() {
             self.healed[before..].iter().for_each(|healed| healed.report(&self.io));
         }
@@ -594,10 +598,10 @@ impl DirectoryHealer {
         // new start offset went into the unlinked watermark. Then the segments that retention had removed counted as
         // missing.
         self.is_inspection_stale |= !is_done && end.is_some();
-        let is_whole = is_done && plan.is_complete();
+        let is_intact = is_done && plan.is_complete();
         let group = |path: &str| HealError::File { path: path.into(), reason: MISSING_GROUP };
         let unhealed = match end {
-            _ if is_whole => None,
+            _ if is_intact => None,
             _ if !is_there => Some(HealError::Missing),
             None => Some(HealError::Corrupt),
             _ if !plan.missing_groups.is_empty() => Some(group(&plan.missing_groups[0])),
@@ -615,7 +619,7 @@ impl DirectoryHealer {
             self.unfetched.insert(dir.into(), end..plan.fetched_end());
         }
         self.unhealed.extend(unhealed.map(|unhealed| (dir.into(), unhealed)));
-        let has_all = is_whole && !plan.has_failed;
+        let has_all = is_intact && !plan.has_failed;
         for index in plan.unconnected {
             self.sources[index].unconnected.insert(dir.into());
         }

@@ -74,7 +74,7 @@ pub(super) struct HealPlan<'a> {
     leaders: Option<Leaders>,
     /// As [`RecordMerger::has_dropped_own`].
     drops_own: bool,
-    small: Vec<(MetadataFile, Vec<u8>, &'a HealSource)>,
+    metadata_files: Vec<(MetadataFile, Vec<u8>, &'a HealSource)>,
     /// Where the watermark comes from, if the primary's is damaged.
     slot_from: Option<&'a HealSource>,
     /// The highest log start that a copy of this history has recorded.
@@ -115,21 +115,21 @@ impl HealPlan<'_> {
     }
 
     pub(super) fn fetches_producers(&self) -> bool {
-        self.small.iter().any(|(file, ..)| *file == MetadataFile::Producers)
+        self.metadata_files.iter().any(|(file, ..)| *file == MetadataFile::Producers)
     }
 
     /// The files that the plan heals.
     pub(super) fn files(&self, dir: &str) -> Vec<HealedFile> {
         let slot = self.slot_from.map(|source| (layout::watermark(dir), &source.name));
         let segments = self.segments.iter().map(|new| (layout::segment(dir, new.offsets.start), &new.from));
-        let small = self.small.iter().map(|(file, _, source)| (file.path(dir), &source.name));
-        let all = slot.into_iter().chain(segments).chain(small);
+        let metadata_files = self.metadata_files.iter().map(|(file, _, source)| (file.path(dir), &source.name));
+        let all = slot.into_iter().chain(segments).chain(metadata_files);
         all.map(|(file, from)| HealedFile { file, from: from.clone(), kept: None }).collect()
     }
 }
 
 impl<'a> SuspectLog<'a> {
-    pub(super) async fn plan(&self, sources: &'a [HealSource]) -> Result<HealPlan<'a>, StorageError> {
+    pub(super) async fn plan_healing(&self, sources: &'a [HealSource]) -> Result<HealPlan<'a>, StorageError> {
         let SuspectLog { io, history, dir, id, .. } = *self;
         // Crash story: a purge was durable, and had not reached the store. At the next start recovery read the
         // watermark, and healing could not. The store's older file replaced it, and the messages came back (P12).
@@ -142,7 +142,7 @@ impl<'a> SuspectLog<'a> {
             missing_base: None,
             leaders: None,
             drops_own: false,
-            small: Vec::new(),
+            metadata_files: Vec::new(),
             slot_from: None,
             start_in_copies: 0,
             evidence: slot.map_or(0, |slot| slot.durable).max(self.forced_end),
@@ -357,13 +357,13 @@ impl<'a> SuspectLog<'a> {
         }
         for source in witnesses {
             let may_be_removed = source.may_lack_forgotten_removals(history);
-            let is_wanted =
+            let is_requested =
                 |file: &MetadataFile| file.removal(id).is_none_or(|it| !may_be_removed && !history.is_removed(&it));
-            all.extend(MetadataFile::list(&source.io, dir).await.unwrap_or_default().into_iter().filter(is_wanted));
+            all.extend(MetadataFile::list(&source.io, dir).await.unwrap_or_default().into_iter().filter(is_requested));
         }
         all.remove(&MetadataFile::Watermark);
         'files: for file in all {
-            if let Some(own) = file.whole(io, dir, &id).await {
+            if let Some(own) = file.read_intact(io, dir, &id).await {
                 if file == MetadataFile::Producers {
                     self.plan_newer_producers(plan, &current, &own).await;
                 }
@@ -379,7 +379,7 @@ impl<'a> SuspectLog<'a> {
                     if matches!(file, MetadataFile::Group(_)) && !own.contains(&file) {
                         plan.vanished_groups.push(file.path(dir));
                     }
-                    plan.small.push((file, content, source));
+                    plan.metadata_files.push((file, content, source));
                     continue 'files;
                 }
             }
@@ -387,7 +387,11 @@ impl<'a> SuspectLog<'a> {
             let is_derived =
                 file == MetadataFile::Toml && dir == layout::topic(layout::COMMIT_LOG) && !own.contains(&file);
             if let Some(source) = current.first().filter(|_| is_derived && plan.slot.is_some()) {
-                plan.small.push((file, TopicToml::new(id, io.now().wall_ms, Settings::NONE).render().into(), source));
+                plan.metadata_files.push((
+                    file,
+                    TopicToml::new(id, io.now().wall_ms, Settings::NONE).render().into(),
+                    source,
+                ));
                 continue;
             }
             plan.lacks_metadata |= file == MetadataFile::Toml || own.contains(&file);
@@ -409,15 +413,15 @@ impl<'a> SuspectLog<'a> {
             }
             let mut known = OrderedSet::from_iter(MetadataFile::list(io, dir).await.map_err(StorageError::Halt)?);
             known.extend(history.groups_of(&id).cloned().map(MetadataFile::Group));
-            known.extend(plan.small.iter().map(|(file, ..)| file.clone()));
+            known.extend(plan.metadata_files.iter().map(|(file, ..)| file.clone()));
             let usable_end = end.min(source.shared_end(history, &id));
             for file in MetadataFile::list(&source.io, dir).await.unwrap_or_default() {
                 if !known.contains(&file)
                     && file.removal(id).is_some_and(|removal| !history.is_removed(&removal))
-                    && let Some(content) = file.whole(&source.io, dir, &id).await
+                    && let Some(content) = file.read_intact(&source.io, dir, &id).await
                     && offset_file::parse_offset(&content).is_some_and(|offset| offset <= usable_end)
                 {
-                    plan.small.push((file, content, source));
+                    plan.metadata_files.push((file, content, source));
                 }
             }
         }
@@ -434,12 +438,12 @@ impl<'a> SuspectLog<'a> {
         let below = |file: &[u8]| producers::parse(file, &self.id).map_or(0, |it| it.below);
         let (end, mut most, mut newest) = (plan.fetched_end().max(self.end.unwrap_or(0)), below(own), None);
         for source in current {
-            let file = MetadataFile::Producers.whole(&source.io, self.dir, &self.id).await.unwrap_or_default();
+            let file = MetadataFile::Producers.read_intact(&source.io, self.dir, &self.id).await.unwrap_or_default();
             if (most + 1..=end).contains(&below(&file)) {
                 (most, newest) = (below(&file), Some((MetadataFile::Producers, file, *source)));
             }
         }
-        plan.small.extend(newest);
+        plan.metadata_files.extend(newest);
     }
 
     /// Changes the files, and adds them to `healed`. Returns false if a copy no longer has what it had for the plan.
@@ -527,12 +531,12 @@ impl<'a> SuspectLog<'a> {
             stage.add(io, &path).await.map_err(StorageError::Halt)?;
             healed.push(HealedFile { file, from: from.clone(), kept });
         }
-        for (small, content, source) in &plan.small {
-            let (file, path) = (small.path(dir), small.path(into));
+        for (metadata_files, content, source) in &plan.metadata_files {
+            let (file, path) = (metadata_files.path(dir), metadata_files.path(into));
             let kept = aside.keep(&file).await?;
             // The copy may have settled other transactions than these segments have, so the start reads the outcomes
             // from the frames (P24). But a repair needs them where markers are lost, and then does the same.
-            let is_rebuilt = *small == MetadataFile::Producers && plan.hole.is_none();
+            let is_rebuilt = *metadata_files == MetadataFile::Producers && plan.hole.is_none();
             let rebuilt = if is_rebuilt { producers::without_transactions(content, &id) } else { None };
             stage.replace(io, &path, Bytes::from(rebuilt.unwrap_or_else(|| content.clone()))).await?;
             healed.push(HealedFile { file, from: source.name.clone(), kept });

@@ -584,7 +584,7 @@ impl SegmentWriter {
         }
         let frame = frame::decoded_before(&self.file.buffer[at..]).expect("it was just sealed");
         self.removed += frame.removed_offsets();
-        self.index.note_frame(self.file.length + at as u64, &frame);
+        self.index.add_frame(self.file.length + at as u64, &frame);
         if (self.file.buffer.len() as u64) < self.file.io().scaled(WRITE_BYTES) {
             Ok(())
         } else {

@@ -186,15 +186,15 @@ impl CopyComparison<'_> {
     }
 
     async fn everything(&self, dir: &str) -> IoResult<Vec<KeepReason>> {
-        let small = MetadataFile::list(&self.copy, dir).await?.into_iter().map(|file| file.path(dir));
+        let metadata_files = MetadataFile::list(&self.copy, dir).await?.into_iter().map(|file| file.path(dir));
         let segments = records::bases(&self.copy, dir).await?.into_iter().map(|base| layout::segment(dir, base));
-        Ok(small.chain(segments).filter(|path| !self.linked.contains(path)).map(KeepReason::Differs).collect())
+        Ok(metadata_files.chain(segments).filter(|path| !self.linked.contains(path)).map(KeepReason::Differs).collect())
     }
 
     async fn log(&self, dir: &str, id: LogId) -> IoResult<Vec<KeepReason>> {
         let mut objections = Vec::new();
         for file in MetadataFile::list(&self.copy, dir).await? {
-            objections.extend(self.small(dir, id, file).await?);
+            objections.extend(self.check_metadata_file(dir, id, file).await?);
         }
         let bases = records::bases(&self.copy, dir).await?;
         for (at, base) in bases.iter().enumerate() {
@@ -205,13 +205,13 @@ impl CopyComparison<'_> {
         Ok(objections)
     }
 
-    async fn small(&self, dir: &str, id: LogId, file: MetadataFile) -> IoResult<Option<KeepReason>> {
+    async fn check_metadata_file(&self, dir: &str, id: LogId, file: MetadataFile) -> IoResult<Option<KeepReason>> {
         let path = file.path(dir);
         if self.linked.contains(&path) {
             return Ok(None);
         }
         let is_removed = || file.removal(id).is_some_and(|removal| self.recorder.get().is_removed(&removal));
-        let is_superseded = is_removed() || file.whole(&self.primary, dir, &id).await.is_some() || is_removed();
+        let is_superseded = is_removed() || file.read_intact(&self.primary, dir, &id).await.is_some() || is_removed();
         if is_superseded && self.is_store {
             return Ok(None);
         }

@@ -200,14 +200,14 @@ impl MarkerSearch {
         MarkerSearch { own, copy, next: 0, passed: OrderedMap::new(), has_overflowed: false, unknown_end: 0 }
     }
 
-    async fn find(&mut self, pair: &LogPair<'_>, wanted: TransactionKey, from: u64) -> TransactionEnd {
-        if let Some(ending) = self.passed.remove(&wanted) {
+    async fn find(&mut self, pair: &LogPair<'_>, requested: TransactionKey, from: u64) -> TransactionEnd {
+        if let Some(ending) = self.passed.remove(&requested) {
             return ending;
         }
         self.next = self.next.max(from);
         while self.next < u64::MAX {
             let Some((transaction, ending)) = self.step(pair).await else { continue };
-            if transaction == wanted {
+            if transaction == requested {
                 return ending;
             }
             if (self.passed.len() as u64) < pair.primary.scaled(ENDINGS_MAX) {

@@ -147,12 +147,12 @@ impl<C: RunningCopies> FileHealer<C> {
             return Ok(HealResult::Done);
         }
         copies.watch(&path);
-        let mut found = file.whole(io, &dir, &id).await.map(|content| (content, joined([])));
+        let mut found = file.read_intact(io, &dir, &id).await.map(|content| (content, joined([])));
         found = found.or(known.map(|text| (text.into(), "memory".into())));
         for copy in copies.caught_up().await {
             if found.is_none() {
                 let name = copies.name(copy);
-                found = file.whole(&reader(io, copy, &config), &dir, &id).await.map(|content| (content, name));
+                found = file.read_intact(&reader(io, copy, &config), &dir, &id).await.map(|content| (content, name));
             }
         }
         let is_removed = file.removal(id).is_some_and(|it| copies.recorder().get().is_removed(&it));

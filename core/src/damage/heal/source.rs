@@ -236,7 +236,7 @@ impl HealSource {
     pub(super) async fn limit_dead_letters(&mut self, own: &History, logs: &[&LogInspection]) {
         let dirs = OrderedSet::from_iter(metadata_files::topic_dirs(&self.io).await.unwrap_or_default());
         let served_dirs = OrderedSet::from_iter(own.logs.values().map(|log| &log.dir));
-        let whole = OrderedMap::from_iter(logs.iter().map(|log| (log.dir(), *log)));
+        let intact = OrderedMap::from_iter(logs.iter().map(|log| (log.dir(), *log)));
         for log in logs.iter().filter(|log| log.group.is_none()) {
             let (name, id) = (log.toml.name_in(&log.name), &log.toml.log_id);
             // The first partition has the folder of its topic.
@@ -245,7 +245,7 @@ impl HealSource {
                 if !dirs.contains(&letters) {
                     continue;
                 }
-                if let Some(own_letters) = whole.get(&letters)
+                if let Some(own_letters) = intact.get(&letters)
                     && metadata_files::marks(&self.io, &letters, &own_letters.toml.log_id).await.0 > own_letters.end
                 {
                     self.topics_without_letters.insert(log.dir());
@@ -262,7 +262,7 @@ impl HealSource {
                 for log in log.with_queues() {
                     may_lack_journal |= self.has_deleted(log).await;
                 }
-                if may_lack_journal && self.may_extend(whole.get(&letters).copied()).await {
+                if may_lack_journal && self.may_extend(intact.get(&letters).copied()).await {
                     // The other journals must not come without their letters, also not through the commit log.
                     self.letters_without_journal.insert(letters);
                     self.topics_without_letters.insert(log.dir());

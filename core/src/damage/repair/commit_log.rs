@@ -38,7 +38,7 @@ impl RecordReader {
             let is_expected = format_file::read(&originals).await.map_err(|error| error.to_string())?.had_commit_log;
             let found = FoundCommitLog::read(&originals, is_expected, LogId::default()).await;
             let Some((log, redo)) = found.map_err(RepairError::into_message)? else { return Ok(Records::default()) };
-            let mut lost = log.plan().repair.hurts;
+            let mut lost = log.plan_repair().repair.hurts;
             lost.retain(|hurt| log.has_cost_records(hurt));
             Ok(Records { redo, lost })
         })
@@ -97,7 +97,7 @@ impl FoundCommitLog {
         }
         // No client was told of a record after a torn tail, and a start does not read it.
         let known = segments::evidence(&log, &found);
-        if let Some(last) = found.last_mut().filter(|last| known <= last.whole_to) {
+        if let Some(last) = found.last_mut().filter(|last| known <= last.intact_to) {
             last.cut_tail();
             let kept = commit_record::frames(&records).take_while(|record| record.offset < last.end);
             records.truncate(kept.map(|record| record.size()).sum());
@@ -128,7 +128,7 @@ impl FoundCommitLog {
     }
 
     /// Plans the repair of the commit log's own files.
-    pub(super) fn plan(&self) -> RepairPlan {
+    pub(super) fn plan_repair(&self) -> RepairPlan {
         let (log, mut found, mut plan) = (&self.log, self.found.clone(), RepairPlan::default());
         let mut replaced = OrderedMap::new();
         for record in commit_record::frames(&self.records) {
@@ -150,7 +150,7 @@ impl FoundCommitLog {
             found[at].is_rewritten = true;
         }
         let known = segments::evidence(log, &found);
-        let end = segments::plan(&mut plan, log, &found, known);
+        let end = segments::plan_repair(&mut plan, log, &found, known);
         for change in &mut plan.changes {
             if let FileContent::Segment(segment) = &mut change.content {
                 let inside = replaced.range(segment.offsets.clone());
@@ -184,17 +184,17 @@ impl FoundCommitLog {
                 WatermarkSlot { log_id: log.toml.log_id, sequence, start: log.start(), durable: end, clean: false };
             let note =
                 if self.has_lost_its_start() { "nothing shows whether the newest records are missing" } else { "" };
-            plan.note_damaged_file(&log.name, &path, "watermark-unreadable", note.into());
+            plan.report_damaged_file(&log.name, &path, "watermark-unreadable", note.into());
             plan.write(path, watermark::new_file(&slot));
         }
         if log.toml_damage.is_some() || log.is_new_id {
             let path = layout::log_toml(&log.dir);
-            plan.note_damaged_file(&log.name, &path, "topic-unreadable", "it is written again".into());
+            plan.report_damaged_file(&log.name, &path, "topic-unreadable", "it is written again".into());
             plan.write(path, log.toml.render().into());
         }
         if self.found.is_empty() && self.has_lost_its_start() {
             plan.repair.hurts.clear();
-            plan.note_damaged_file(&log.name, &log.dir, MISSING_LOG, "an empty commit log takes its place".into());
+            plan.report_damaged_file(&log.name, &log.dir, MISSING_LOG, "an empty commit log takes its place".into());
         }
     }
 

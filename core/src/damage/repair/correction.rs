@@ -130,13 +130,13 @@ mod tests {
     use crate::format::topic_file::TopicToml;
 
     /// Checks that one wrong byte is corrected at every position, and that two give the right result or none.
-    fn check<T: PartialEq + core::fmt::Debug>(whole: &[u8], expected: &T, correct: impl Fn(&[u8]) -> Option<T>) {
-        for position in 0..whole.len() {
+    fn check<T: PartialEq + core::fmt::Debug>(intact: &[u8], expected: &T, correct: impl Fn(&[u8]) -> Option<T>) {
+        for position in 0..intact.len() {
             for error in [0x01, 0x20, 0x80, 0x5b] {
-                let mut damaged = whole.to_vec();
+                let mut damaged = intact.to_vec();
                 damaged[position] ^= error;
                 assert_eq!(correct(&damaged).as_ref(), Some(expected), "{position} {error}");
-                damaged[(position + 5) % whole.len()] ^= error;
+                damaged[(position + 5) % intact.len()] ^= error;
                 assert!(correct(&damaged).is_none_or(|result| result == *expected), "{position} {error}");
             }
         }
@@ -144,20 +144,20 @@ mod tests {
 
     #[test]
     fn one_wrong_byte_is_corrected_in_each_kind_of_file() {
-        let mut whole = Vec::new();
-        frame::encode(&mut whole, Salt(7), 9, 9, 3, 1000, |out| out.extend(b"an operation"));
-        check(&whole, &whole, |bytes| frame(bytes, Salt(7), 9));
+        let mut intact = Vec::new();
+        frame::encode(&mut intact, Salt(7), 9, 9, 3, 1000, |out| out.extend(b"an operation"));
+        check(&intact, &intact, |bytes| frame(bytes, Salt(7), 9));
         let text = TopicToml::default().render();
         check(text.as_bytes(), &text[text.find("crc32c = ").unwrap()..].into(), toml);
         check(encode_offset(1234).as_bytes(), &1234, offset);
-        let whole = producers::encode(&producers::Producers::default(), &[1; 16]);
-        check(&whole, &whole, producers);
+        let intact = producers::encode(&producers::Producers::default(), &[1; 16]);
+        check(&intact, &intact, producers);
     }
 
     #[test]
     fn only_an_offset_whose_end_is_there_is_taken_from_a_short_file() {
-        let whole = encode_offset(1234);
-        assert_eq!([3, 4, 5, 9].map(|cut| offset(&whole.as_bytes()[..cut])), [None, None, Some(1234), Some(1234)]);
+        let intact = encode_offset(1234);
+        assert_eq!([3, 4, 5, 9].map(|cut| offset(&intact.as_bytes()[..cut])), [None, None, Some(1234), Some(1234)]);
     }
 
     #[test]

@@ -75,7 +75,7 @@ impl FoundFormat {
     }
 
     /// Plans to rewrite the file if it is damaged.
-    pub(super) fn plan(&self, plan: &mut RepairPlan, has_commit_log: bool) {
+    pub(super) fn plan_repair(&self, plan: &mut RepairPlan, has_commit_log: bool) {
         let damage = topic_file::check_data_format(&self.text).err();
         if damage.is_some() || self.is_damaged {
             let note = damage.map(|error| error.to_string()).unwrap_or_default();

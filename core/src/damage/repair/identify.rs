@@ -33,7 +33,7 @@ pub(super) struct FoundLog {
     /// Why the log's `topic.toml` or `queue.toml` must be rewritten. `None`: the file is intact.
     pub(super) toml_damage: Option<String>,
     /// Whether `toml` has the complete content of the file, either intact or corrected.
-    pub(super) is_toml_whole: bool,
+    pub(super) is_toml_intact: bool,
     /// Whether `toml.paused` is known to be complete.
     pub(super) shows_pauses: bool,
     /// The valid watermark slots that have this log's id.
@@ -79,7 +79,7 @@ pub(super) enum RepairError {
 impl RepairError {
     pub(super) fn into_message(self) -> String {
         match self {
-            RepairError::Newer(sentence) => sentence,
+            RepairError::Newer(message) => message,
             RepairError::Io(error) => error.to_string(),
         }
     }
@@ -171,11 +171,11 @@ pub(super) async fn identify(
     if toml_damage.is_none() && toml.as_ref().is_none_or(|toml| toml.log_id != id) {
         toml_damage = Some("it belongs to another log".into());
     }
-    let is_toml_whole = toml.as_ref().is_some_and(|toml| toml.log_id == id || is_new_id);
+    let is_toml_intact = toml.as_ref().is_some_and(|toml| toml.log_id == id || is_new_id);
     let anew = TopicToml { log_id: id, created_ms: originals.io.now().wall_ms, ..TopicToml::default() };
-    let shows_pauses = is_toml_whole || (toml.is_none() && settings::shows_pauses(&text));
+    let shows_pauses = is_toml_intact || (toml.is_none() && settings::shows_pauses(&text));
     let toml = match toml {
-        Some(toml) if is_toml_whole => TopicToml { log_id: id, ..toml },
+        Some(toml) if is_toml_intact => TopicToml { log_id: id, ..toml },
         Some(_) => settings::salvaged(&name, &[], anew),
         None => settings::salvaged(&name, &text, anew),
     };
@@ -188,7 +188,7 @@ pub(super) async fn identify(
         dir,
         toml,
         toml_damage,
-        is_toml_whole,
+        is_toml_intact,
         shows_pauses,
         slots,
         is_watermark_damaged,

@@ -35,7 +35,7 @@ pub(super) struct KafkaCommits {
 /// The coordinator's state, as replayed from the messages of `__kafka_commits`.
 #[derive(Default)]
 pub(super) struct CoordinatorState {
-    wanted: OrderedSet<TransactionKey>,
+    requested: OrderedSet<TransactionKey>,
     new_partitions: NewPartitions,
     /// Whether each of the wanted and interrupted transactions was committed, as far as it is known.
     pub(super) outcomes: OrderedMap<TransactionKey, bool>,
@@ -59,7 +59,7 @@ impl KafkaCommits {
     /// Reads `__kafka_commits` when it is outside the scope of the repair.
     pub(super) async fn unrepaired(originals: &PreRepairView, log: FoundLog) -> Result<KafkaCommits, IoError> {
         let (found, mut plan) = (segments::read(originals, &log, &mut |_| {}).await?, RepairPlan::default());
-        let end = segments::plan(&mut plan, &log, &found, segments::needed(&log, &found, 0));
+        let end = segments::plan_repair(&mut plan, &log, &found, segments::needed(&log, &found, 0));
         let is_writable = !log.is_watermark_damaged && plan.repair.hurts.iter().all(|hurt| hurt.lost.is_empty());
         Ok(KafkaCommits { log, end, is_writable })
     }
@@ -69,34 +69,34 @@ impl KafkaCommits {
     pub(super) async fn replay(
         &self,
         originals: &PreRepairView,
-        wanted: OrderedSet<TransactionKey>,
+        requested: OrderedSet<TransactionKey>,
         new_partitions: NewPartitions,
         may_be_short: bool,
     ) -> Result<CoordinatorState, IoError> {
         let (mut replay, mut next) =
-            (CoordinatorState { wanted, new_partitions, ..CoordinatorState::default() }, self.log.start());
+            (CoordinatorState { requested, new_partitions, ..CoordinatorState::default() }, self.log.start());
         let mut buffer = Vec::new();
         let mut visit = |frame: &Frame<'_>| {
             if frame.offset > next {
-                replay.note_loss();
+                replay.record_loss();
             }
             next = next.max(frame.offset + frame.count);
             let plain = frame.unpack(&mut buffer, originals.io.decoders());
             for (_, message) in plain.and_then(|plain| plain.messages()).into_iter().flatten() {
-                replay.note(&message);
+                replay.replay_message(&message);
             }
         };
         // A commit in a torn tail has not happened.
         segments::replay(originals, &self.log, self.end, &mut visit).await?;
         if next < self.end || may_be_short {
-            replay.note_loss();
+            replay.record_loss();
         }
         Ok(replay)
     }
 
     /// Plans a new last segment with the lost ends of transactions, and with commits for the new partitions. The
     /// transactions in `left_open` are left to the next start.
-    pub(super) fn plan(
+    pub(super) fn plan_repair(
         &self,
         plan: &mut RepairPlan,
         replay: CoordinatorState,
@@ -114,7 +114,7 @@ impl KafkaCommits {
             if commits && batch.count() > 0 {
                 let note =
                     format!("transactional id {id:?} gets its lost commit back, with the offsets that are known");
-                plan.note_damaged_file(&log.name, &layout::log(&log.dir), "commit-restored", note);
+                plan.report_damaged_file(&log.name, &layout::log(&log.dir), "commit-restored", note);
             }
             batches.extend((batch.count() > 0).then_some(batch));
         }
@@ -151,28 +151,28 @@ impl CoordinatorState {
         self.open.values().map(IdState::transaction)
     }
 
-    fn note_loss(&mut self) {
+    fn record_loss(&mut self) {
         for (id, state) in core::mem::take(&mut self.open) {
-            self.wanted.insert(state.transaction());
+            self.requested.insert(state.transaction());
             self.interrupted.insert(state.transaction(), InterruptedTransaction { id, state, is_last: true });
         }
     }
 
-    fn note(&mut self, message: &Message<'_>) {
+    fn replay_message(&mut self, message: &Message<'_>) {
         if let Some(commit) = GroupCommit::parse(message) {
-            self.note_commit(commit);
+            self.replay_commit(commit);
         } else if let Some(id) = id_of(message) {
             self.open.remove(&id);
             for interrupted in self.interrupted.values_mut().filter(|it| it.id == id) {
                 interrupted.is_last = false;
             }
             if let Some(state) = IdState::parse(message.value) {
-                self.note_state(id, state);
+                self.replay_state(id, state);
             }
         }
     }
 
-    fn note_commit(&mut self, GroupCommit { key, value }: GroupCommit) {
+    fn replay_commit(&mut self, GroupCommit { key, value }: GroupCommit) {
         for offsets in self.interrupted.values_mut().filter_map(|it| it.state.parts.groups.get_mut(&key.group)) {
             offsets.remove(&key);
         }
@@ -183,14 +183,14 @@ impl CoordinatorState {
         };
     }
 
-    fn note_state(&mut self, id: Arc<str>, state: IdState) {
+    fn replay_state(&mut self, id: Arc<str>, state: IdState) {
         let last = state.transaction();
-        for commit in state.commits.iter().filter(|commit| self.wanted.contains(commit)) {
+        for commit in state.commits.iter().filter(|commit| self.requested.contains(commit)) {
             self.outcomes.insert(*commit, true);
         }
         // A state lists the last commit, so all transactions that have ended since were aborted.
         let last_commit = state.commits.last().filter(|commit| commit.producer_id == last.producer_id);
-        for transaction in self.wanted.range(TransactionKey { serial: 0, ..last }..=last) {
+        for transaction in self.requested.range(TransactionKey { serial: 0, ..last }..=last) {
             if Some(transaction) > last_commit {
                 self.outcomes.entry(*transaction).or_insert(false);
             }

@@ -99,7 +99,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     }
     // A preview has not changed the files, so what it would heal still looks damaged.
     let preview = healed.filter(|_| !options.in_place).unwrap_or_default();
-    let would_be_whole = |path: &str| {
+    let would_be_intact = |path: &str| {
         preview.files.iter().any(|healed| layout::is_in(&healed.file, path))
             && !preview.damaged.iter().any(|dir| layout::is_in(dir, path))
     };
@@ -152,7 +152,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         return Err("an earlier repair of other topics is not finished; repeat it without --topic".into());
     }
     let format = format_file::read(&originals).await.map_err(told)?;
-    if !would_be_whole(layout::FORMAT) {
+    if !would_be_intact(layout::FORMAT) {
         format.check()?;
     }
     let commit_dir = layout::topic(layout::COMMIT_LOG);
@@ -163,15 +163,15 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     // Skip this check when resuming: the interrupted run has passed it, and the files that it kept look damaged.
     if options.topic.is_some()
         && unfinished.is_none()
-        && commit_log.as_ref().is_some_and(|log| !log.plan().changes.is_empty())
+        && commit_log.as_ref().is_some_and(|log| !log.plan_repair().changes.is_empty())
     {
         return Err(
             "the commit log is damaged, which concerns every topic; repair the directory without --topic".into()
         );
     }
     let mut plan = RepairPlan::default();
-    if !would_be_whole(layout::FORMAT) {
-        format.plan(&mut plan, commit_log.is_some());
+    if !would_be_intact(layout::FORMAT) {
+        format.plan_repair(&mut plan, commit_log.is_some());
     }
     let redo = redo.unwrap_or_default();
     io.add_features(redo.features());
@@ -188,7 +188,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         transactions,
     };
     let is_in_scope =
-        |folder: &str| (options.topic.is_none() || scope.contains(folder)) && !would_be_whole(&layout::topic(folder));
+        |folder: &str| (options.topic.is_none() || scope.contains(folder)) && !would_be_intact(&layout::topic(folder));
     let mut knows_all_formats = true;
     for entry in names.clone().filter(|entry| is_in_scope(&entry.name)) {
         match survey.topic(&entry.name).await {
@@ -211,11 +211,11 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
             survey.replace_queue(&name).await.map_err(RepairError::into_message)?;
         }
     }
-    if !would_be_whole(&commit_dir) {
+    if !would_be_intact(&commit_dir) {
         survey.commit_log();
     }
     let mut plan = survey.plan;
-    survey.transactions.plan(&originals, &mut plan, &mut survey.redo, &decisions).await.map_err(told)?;
+    survey.transactions.plan_repair(&originals, &mut plan, &mut survey.redo, &decisions).await.map_err(told)?;
     plan.repair.was_interrupted =
         unfinished.is_some() || finished.is_some() || (healing.is_some() && !options.in_place);
     if !options.in_place || !plan.repair.questions.is_empty() {

@@ -57,7 +57,7 @@ impl KnownOutcomes {
     pub(super) fn of_commit_log(redo: &Redo) -> KnownOutcomes {
         let mut outcomes = KnownOutcomes::default();
         for frame in redo.logs().filter_map(|log| redo.get(&log)).flat_map(|pending| pending.frames()) {
-            outcomes.note(&frame);
+            outcomes.track_frame(&frame);
         }
         outcomes
     }
@@ -70,19 +70,19 @@ impl KnownOutcomes {
         self.open.contains(transaction) || self.ended.contains_key(transaction)
     }
 
-    /// Reads the topics again, including those that are not being repaired, until a marker of each `wanted` transaction
+    /// Reads the topics again, including those that are not being repaired, until a marker of each `requested` transaction
     /// is found. Remembering all markers in the first pass would take memory that grows with the topics.
     pub(super) async fn search(
         &mut self,
         originals: &PreRepairView,
-        mut wanted: OrderedSet<TransactionKey>,
+        mut requested: OrderedSet<TransactionKey>,
     ) -> Result<(), IoError> {
-        if wanted.is_empty() {
+        if requested.is_empty() {
             return Ok(());
         }
         for entry in originals.list(layout::TOPICS).await? {
-            wanted.retain(|transaction| !self.ended.contains_key(transaction));
-            if wanted.is_empty() || !entry.is_dir || !layout::is_topic_name(&entry.name) {
+            requested.retain(|transaction| !self.ended.contains_key(transaction));
+            if requested.is_empty() || !entry.is_dir || !layout::is_topic_name(&entry.name) {
                 continue;
             }
             let name = LogName::topic(&entry.name);
@@ -92,8 +92,8 @@ impl KnownOutcomes {
                 Err(RepairError::Io(error)) => return Err(error),
             };
             let mut visit = |frame: &Frame<'_>| {
-                if frame.transaction().is_some_and(|transaction| wanted.contains(&transaction)) {
-                    self.note(frame);
+                if frame.transaction().is_some_and(|transaction| requested.contains(&transaction)) {
+                    self.track_frame(frame);
                 }
             };
             segments::read(originals, &log, &mut visit).await?;
@@ -101,7 +101,7 @@ impl KnownOutcomes {
         Ok(())
     }
 
-    fn note(&mut self, frame: &Frame<'_>) {
+    fn track_frame(&mut self, frame: &Frame<'_>) {
         if let Some(marker) = frame.marker() {
             self.ended.entry(marker.transaction).or_insert(marker.commits);
         } else {

@@ -34,8 +34,8 @@ impl Survey<'_> {
         let others = if is_partial { read_tomls(io, |folder| !is_in_scope(folder)).await? } else { OrderedMap::new() };
         let mut folders: Folders<'_> =
             others.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
-        for (name, SurveyedLog { toml, is_toml_whole, is_used, .. }) in &self.surveyed {
-            folders.insert(name, Folder { toml: is_toml_whole.then_some(toml), is_used: *is_used, is_damaged: false });
+        for (name, SurveyedLog { toml, is_toml_intact, is_used, .. }) in &self.surveyed {
+            folders.insert(name, Folder { toml: is_toml_intact.then_some(toml), is_used: *is_used, is_damaged: false });
         }
         let assembly = assemble(io, &folders).await;
         // Two logs with one id would take each other's records from the commit log.
@@ -73,7 +73,7 @@ impl Survey<'_> {
         let name = LogName::topic(folder);
         let note = "the topic is missing with all its messages, groups and work queues; if a backup has it, put its \
                     folders back instead of repairing; otherwise it counts as deleted";
-        self.plan.note_damaged_file(&name, &name.dir(), MISSING_LOG, note.into());
+        self.plan.report_damaged_file(&name, &name.dir(), MISSING_LOG, note.into());
         self.plan.remove(layout::known(&name.dir()));
         // The commit log may have its last messages.
         self.nameless.push(name);
@@ -90,7 +90,7 @@ impl Survey<'_> {
         let siblings = Siblings::read(self.originals, of_topic.map(|(folder, _)| folder.clone()).collect()).await?;
         let model = siblings.queues().find(|(folder, _)| Some(*folder) == name.queue.as_ref()).and_then(|it| it.1);
         let note = "the work queue is missing; it begins anew, and delivers all messages again; check its settings";
-        self.plan.note_damaged_file(name, &name.dir(), MISSING_LOG, note.into());
+        self.plan.report_damaged_file(name, &name.dir(), MISSING_LOG, note.into());
         self.create_queue(name, model);
         Ok(())
     }
@@ -101,7 +101,7 @@ impl Survey<'_> {
         let (mut own, mut damaged) = (Vec::new(), Vec::new());
         for index in 0..topic.count() {
             let (folder, is_new) = (topic.folder(index), missing.contains(&index) || foreign.contains(&index));
-            let lacks_settings = self.surveyed.get(&folder).is_some_and(|log| !log.is_toml_whole);
+            let lacks_settings = self.surveyed.get(&folder).is_some_and(|log| !log.is_toml_intact);
             if is_in_scope(&folder) && (is_new || lacks_settings || self.salvaged_queues.contains_key(&folder)) {
                 damaged.push(index);
             }
@@ -119,9 +119,9 @@ impl Survey<'_> {
                 let added = self.add_consumers(&name, &siblings).await?;
                 let note =
                     format!("it was made as another log; it becomes partition {index}, with its messages{added}");
-                self.plan.note_damaged_file(&name, &layout::log_toml(&name.dir()), FOREIGN_PARTITION, note);
+                self.plan.report_damaged_file(&name, &layout::log_toml(&name.dir()), FOREIGN_PARTITION, note);
                 self.write_toml(topic, index);
-            } else if !self.surveyed[&name.topic].is_toml_whole {
+            } else if !self.surveyed[&name.topic].is_toml_intact {
                 let mut note = String::from("it gets the settings that the others have");
                 if !self.surveyed[&name.topic].shows_pauses {
                     note += "; a pause of only this partition may be lost";
@@ -148,7 +148,7 @@ impl Survey<'_> {
         for stray in strays {
             let toml = folders[&stray[..]].toml.filter(|toml| assembly::is_legacy_partition(stray, toml));
             let Some((name, 1)) = toml.and_then(|toml| assembly::address(stray, toml)) else { continue };
-            let Some(first) = self.surveyed.get(&*names::folder(name)).filter(|log| !log.is_toml_whole) else {
+            let Some(first) = self.surveyed.get(&*names::folder(name)).filter(|log| !log.is_toml_intact) else {
                 continue;
             };
             let is_stray = |index: &u32| strays.contains(&*names::folder(&names::partition(name, *index)));
@@ -182,7 +182,7 @@ impl Survey<'_> {
         );
         let number = log_number(&self.surveyed[&name.topic].toml.log_id);
         self.transactions.new_partitions.insert((topic.name[..].into(), index), number);
-        self.plan.note_damaged_file(&name, &name.dir(), MISSING_LOG, note);
+        self.plan.report_damaged_file(&name, &name.dir(), MISSING_LOG, note);
         self.plan.repair.hurts.extend(of_files.into_iter().filter(|hurt| !hurt.lost.is_empty()));
         self.write_toml(topic, index);
         Ok(())

@@ -75,7 +75,7 @@ impl RepairPlan {
     }
 
     /// Reports damage that concerns a file or directory in general, without a byte range or lost offsets.
-    pub(super) fn note_damaged_file(&mut self, name: &LogName, file: &str, reason: &'static str, note: String) {
+    pub(super) fn report_damaged_file(&mut self, name: &LogName, file: &str, reason: &'static str, note: String) {
         self.hurt(name, DamagedRange { file: file.into(), reason, note, ..DamagedRange::default() });
     }
 
@@ -111,7 +111,7 @@ impl RepairPlan {
         for path in &log.misplaced {
             if !self.changes.iter().any(|change| change.path == *path) {
                 let note = "the segment has the name of another one; it gets its own name".into();
-                self.note_damaged_file(&log.name, path, "misplaced-segment", note);
+                self.report_damaged_file(&log.name, path, "misplaced-segment", note);
                 self.remove(path.clone());
             }
         }

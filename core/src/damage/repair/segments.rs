@@ -49,7 +49,7 @@ pub(super) struct SegmentContent {
     /// The offset after the last valid frame.
     pub(super) end: u64,
     /// The offset at which the first damaged range begins, or `end` if there is none.
-    pub(super) whole_to: u64,
+    pub(super) intact_to: u64,
     gaps: Vec<DamagedBytes>,
     /// The frames that were corrected by their checksum. They do not count as gaps.
     corrected: Vec<u8>,
@@ -70,7 +70,7 @@ pub(super) struct SegmentContent {
 impl SegmentContent {
     /// Treats everything from the first damaged range on as a torn tail, and forgets it.
     pub(super) fn cut_tail(&mut self) {
-        self.end = self.whole_to;
+        self.end = self.intact_to;
         self.gaps.clear();
     }
 
@@ -81,7 +81,7 @@ impl SegmentContent {
         inner.chain(outer).filter(|hole| !hole.is_empty()).collect()
     }
 
-    fn note(&mut self, frame: &Frame<'_>) {
+    fn track_frame(&mut self, frame: &Frame<'_>) {
         self.end = frame.offset + frame.count;
         if packed::may_hide_tombstone(frame) {
             self.tombstones_end = self.end;
@@ -113,7 +113,7 @@ impl SegmentContent {
                 break;
             }
             visit(&frame);
-            self.note(&frame);
+            self.track_frame(&frame);
             self.corrected.extend_from_slice(&corrected);
             rest = &rest[corrected.len()..];
             let size = corrected.len() as u64;
@@ -213,7 +213,7 @@ async fn read_one(
     visit: &mut dyn FnMut(&Frame<'_>),
 ) -> Result<SegmentContent, IoError> {
     let source = &log.segments[&base];
-    let mut found = SegmentContent { base, next_base, end: base, whole_to: base, ..SegmentContent::default() };
+    let mut found = SegmentContent { base, next_base, end: base, intact_to: base, ..SegmentContent::default() };
     let Some(mut file) = originals.open(&source.path).await? else { return Ok(found) };
     found.length = file.length;
     let is_behind = |offset: u64| next_base.is_some_and(|next| offset >= next);
@@ -225,7 +225,7 @@ async fn read_one(
             Piece::Frame { frame, .. } => {
                 visit(&frame);
                 io.add_features(FrameFeatures::of(&frame));
-                found.note(&frame);
+                found.track_frame(&frame);
             }
             Piece::Unreadable(part) if is_behind(part.begin.offset) => break,
             Piece::Unreadable(part) => {
@@ -239,7 +239,7 @@ async fn read_one(
             Piece::End(_) => break,
         }
     }
-    found.whole_to = found.gaps.first().map_or(found.end, |gap| gap.from);
+    found.intact_to = found.gaps.first().map_or(found.end, |gap| gap.from);
     if log.is_new_id {
         found.hurt = Some("topic-unreadable");
     } else if source.path != layout::segment(&log.dir, base) {
@@ -255,7 +255,7 @@ async fn read_one(
 /// The offset below which the log's own files are known to have held everything, forced.
 pub(super) fn evidence(log: &FoundLog, found: &[SegmentContent]) -> u64 {
     // Without a watermark nothing shows that a tail is torn, so intact frames after damage count too.
-    let untorn = found.last().filter(|last| log.slots.current().is_none() && last.whole_to < last.end);
+    let untorn = found.last().filter(|last| log.slots.current().is_none() && last.intact_to < last.end);
     let line = untorn.map_or(log.line(), |last| last.end);
     found.iter().map(|segment| segment.evidence).chain([line]).max().unwrap_or(0)
 }
@@ -266,7 +266,7 @@ pub(super) fn needed(log: &FoundLog, found: &[SegmentContent], used: u64) -> u64
     let (own, all) = (evidence(log, found), used.max(log.pending.end));
     let continued = |end: u64| log.pending.behind(end).last().map_or(end, |frame| frame.offset + frame.count);
     match found.last() {
-        Some(last) if last.hurt.is_none() && own <= last.whole_to && all <= continued(last.whole_to) => own,
+        Some(last) if last.hurt.is_none() && own <= last.intact_to && all <= continued(last.intact_to) => own,
         _ => own.max(all),
     }
 }
@@ -275,7 +275,7 @@ pub(super) fn needed(log: &FoundLog, found: &[SegmentContent], used: u64) -> u64
 /// have been durable.
 pub(super) fn end_of(found: &[SegmentContent], start: u64, known: u64) -> u64 {
     match found.last() {
-        Some(last) if known <= last.whole_to => last.whole_to,
+        Some(last) if known <= last.intact_to => last.intact_to,
         Some(last) => last.end.max(known),
         None => start.max(known),
     }
@@ -283,7 +283,7 @@ pub(super) fn end_of(found: &[SegmentContent], start: u64, known: u64) -> u64 {
 
 /// Plans the repair of a log's segments. `known`: everything below this offset is known to have been durable, so the
 /// log must not end below it. Returns the log's end offset after the repair.
-pub(super) fn plan(plan: &mut RepairPlan, log: &FoundLog, found: &[SegmentContent], known: u64) -> u64 {
+pub(super) fn plan_repair(plan: &mut RepairPlan, log: &FoundLog, found: &[SegmentContent], known: u64) -> u64 {
     let start = log.start();
     // Closed segments were forced.
     let durable_end = known.max(found.last().map_or(start, |last| last.base));
@@ -297,7 +297,7 @@ pub(super) fn plan(plan: &mut RepairPlan, log: &FoundLog, found: &[SegmentConten
             segments.add_missing(expected..segment.base, "missing-segment");
         }
         let is_last = segment.next_base.is_none();
-        let is_torn_tail = is_last && known <= segment.whole_to;
+        let is_torn_tail = is_last && known <= segment.intact_to;
         let end = segment.next_base.unwrap_or(segment.end.max(known));
         let is_all_lost = segment.end == segment.base && end > segment.base;
         if segment.hurt.is_some() || segment.is_rewritten || is_all_lost || !segment.gaps.is_empty() && !is_torn_tail {
@@ -305,7 +305,7 @@ pub(super) fn plan(plan: &mut RepairPlan, log: &FoundLog, found: &[SegmentConten
             expected = end;
             needs_new_last = is_last && end > segment.base;
         } else {
-            expected = if is_last { segment.whole_to } else { segment.end };
+            expected = if is_last { segment.intact_to } else { segment.end };
         }
     }
     if known > expected {

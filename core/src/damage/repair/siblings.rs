@@ -45,10 +45,10 @@ impl Siblings {
     /// The queues that belong to the entire topic, by the rule of `partition/template.rs`. Each comes with one of its
     /// `queue.toml` files, if any is intact.
     pub(super) fn queues(&self) -> impl Iterator<Item = (&String, Option<&TopicToml>)> {
-        let whole = self.queues.iter().filter(|(_, files)| {
+        let intact = self.queues.iter().filter(|(_, files)| {
             files.len() == self.count || files.iter().flatten().any(|toml| toml.topic_begins.is_some())
         });
-        whole.map(|(name, files)| (name, files.iter().flatten().next()))
+        intact.map(|(name, files)| (name, files.iter().flatten().next()))
     }
 
     /// The groups that have an offset file in any partition. A group that reads all partitions need not have a file in

@@ -61,7 +61,7 @@ pub(super) struct Survey<'a> {
 pub(super) struct SurveyedLog {
     /// The content of its `topic.toml` after the repair, before anything is taken from other partitions.
     pub(super) toml: TopicToml,
-    pub(super) is_toml_whole: bool,
+    pub(super) is_toml_intact: bool,
     pub(super) shows_pauses: bool,
     pub(super) is_used: bool,
 }
@@ -80,7 +80,7 @@ impl Survey<'_> {
     /// Plans the repair of a topic like [`Survey::topic`], but also if its directory is empty or missing.
     pub(super) async fn log_of_topic(&mut self, name: LogName) -> Result<(), RepairError> {
         let mut log = self.identify(name).await?;
-        if !log.is_toml_whole {
+        if !log.is_toml_intact {
             log.toml.created_ms = self.new_creation_time(&log).await?;
         }
         let topic = &log.name.topic;
@@ -92,7 +92,7 @@ impl Survey<'_> {
             }
         }
         let mut tracker = TransactionTracker::begin(self.originals, &self.plan, &log).await?;
-        let found = segments::read(self.originals, &log, &mut |frame| tracker.note(frame)).await?;
+        let found = segments::read(self.originals, &log, &mut |frame| tracker.track_frame(frame)).await?;
         tracker.finish();
         let end = segments::end_of(&found, log.start(), segments::needed(&log, &found, delivered));
         let written = found.last().map_or(0, |last| last.end);
@@ -100,7 +100,7 @@ impl Survey<'_> {
         let known = segments::needed(&log, &found, delivered.max(acknowledged));
         let known = known.max(self.transactions.needed(&tracker, end));
         let (changes_before, damage_before) = (self.plan.changes.len(), self.plan.repair.hurts.len());
-        let end = segments::plan(&mut self.plan, &log, &found, known);
+        let end = segments::plan_repair(&mut self.plan, &log, &found, known);
         let is_changed = self.plan.changes.len() > changes_before;
         let mut lost = self.plan.repair.hurts[damage_before..].to_vec();
         lost.retain(|hurt| !hurt.lost.is_empty());
@@ -114,9 +114,9 @@ impl Survey<'_> {
         self.watermark(&log, log.start(), durable);
         self.toml(&log);
         let is_used = end.max(log.pending.end) > 0;
-        let FoundLog { is_toml_whole, shows_pauses, .. } = log;
+        let FoundLog { is_toml_intact, shows_pauses, .. } = log;
         self.surveyed
-            .insert(topic.clone(), SurveyedLog { toml: log.toml.clone(), is_toml_whole, shows_pauses, is_used });
+            .insert(topic.clone(), SurveyedLog { toml: log.toml.clone(), is_toml_intact, shows_pauses, is_used });
         self.producers(&log, &lost).await?;
         if log.name.topic == layout::KAFKA_COMMITS {
             self.transactions.kafka_commits = Some(KafkaCommits { log, end, is_writable: true });
@@ -132,11 +132,11 @@ impl Survey<'_> {
         if is_left && !self.nameless.is_empty() {
             commit_log.keep_segments();
         }
-        let mut own = commit_log.plan();
+        let mut own = commit_log.plan_repair();
         for name in self.nameless.iter().filter(|_| is_left) {
             let note = "nothing shows which records of the commit log are for this log, so it gets none; the segments of the \
                         commit log are kept with the damaged files, and plimsoll dump shows them";
-            self.plan.note_damaged_file(name, &name.dir(), "log-id-lost", note.into());
+            self.plan.report_damaged_file(name, &name.dir(), "log-id-lost", note.into());
             own.repair.has_lost_records = true;
         }
         self.plan.repair.hurts.splice(..0, own.repair.hurts);
@@ -156,7 +156,7 @@ impl Survey<'_> {
             return Ok(0);
         }
         let mut log = self.identify(name).await?;
-        if !log.is_toml_whole {
+        if !log.is_toml_intact {
             log.toml.created_ms = self.new_creation_time(topic).await?;
         }
         // A journal whose oldest segments were removed starts with a checkpoint. If that checkpoint is lost, nothing
@@ -182,7 +182,7 @@ impl Survey<'_> {
         }
         let known = segments::needed(&log, &found, 0);
         let mut of_segments = RepairPlan::default();
-        let end = segments::plan(&mut of_segments, &log, &found, known);
+        let end = segments::plan_repair(&mut of_segments, &log, &found, known);
         if is_readable && of_segments.changes.is_empty() {
             self.watermark(&log, log.start(), forced(&found, known));
         } else if is_readable && of_segments.repair.hurts.iter().all(|hurt| hurt.reason == CORRECTED) {
@@ -198,7 +198,7 @@ impl Survey<'_> {
             }
             if !is_readable && hurts.is_empty() {
                 let note = "a valid frame that is no operation; it is left out".into();
-                self.plan.note_damaged_file(&log.name, &layout::log(&log.dir), "operation-unreadable", note);
+                self.plan.report_damaged_file(&log.name, &layout::log(&log.dir), "operation-unreadable", note);
             }
             // A lost operation may have given a sequence number to a dead letter. If another dead letter got the same
             // number, it would count as already published, and would be lost.
@@ -224,7 +224,7 @@ impl Survey<'_> {
             }
         }
         self.toml(&log);
-        if let Some(queue) = log.name.queue.filter(|_| !log.is_toml_whole) {
+        if let Some(queue) = log.name.queue.filter(|_| !log.is_toml_intact) {
             self.salvaged_queues.entry(log.name.topic).or_default().insert(queue, log.toml);
         }
         Ok(state.reached())
@@ -268,7 +268,7 @@ impl Survey<'_> {
             let is_damaged = parse_offset(&text).is_none();
             let in_file = parse_offset(&text).or_else(|| correction::offset(&text));
             if let Some(offset) = in_file.filter(|_| is_damaged) {
-                self.plan.note_damaged_file(&log.name, &path, "group-unreadable", CORRECTED_NOTE.into());
+                self.plan.report_damaged_file(&log.name, &path, "group-unreadable", CORRECTED_NOTE.into());
                 self.plan.write(path.clone(), encode_offset(offset).into());
             }
             let recorded = self.recorded(log, group, in_file);
@@ -278,13 +278,13 @@ impl Survey<'_> {
             };
             if let (None, Some(offset)) = (in_file, committed) {
                 let note = format!("group {group} continues at offset {offset}, which the commit log has");
-                self.plan.note_damaged_file(&log.name, &path, "group-unreadable", note);
+                self.plan.report_damaged_file(&log.name, &path, "group-unreadable", note);
                 self.plan.write(path.clone(), encode_offset(offset).into());
             }
             match (committed, self.options.group_offset) {
                 (Some(offset), _) if offset <= end => {
                     if has_read_error && !is_damaged {
-                        self.plan.note_damaged_file(&log.name, &path, "unreadable-sector", String::new());
+                        self.plan.report_damaged_file(&log.name, &path, "unreadable-sector", String::new());
                         self.plan.write(path, encode_offset(offset).into());
                     }
                 }
@@ -296,7 +296,7 @@ impl Survey<'_> {
                         "group {group} has acknowledged everything below {offset}, but the log ends at {end}; the \
                          messages in between count as lost; if the group's file is wrong, use --group-offset"
                     );
-                    self.plan.note_damaged_file(&log.name, &path, "below-group", note);
+                    self.plan.report_damaged_file(&log.name, &path, "below-group", note);
                 }
                 (committed, choice) => {
                     let reason = if committed.is_some() { "below-group" } else { "group-unreadable" };
@@ -324,7 +324,7 @@ impl Survey<'_> {
                             format!("nobody knows what group {group} has acknowledged")
                         }
                     };
-                    self.plan.note_damaged_file(&log.name, &path, reason, note);
+                    self.plan.report_damaged_file(&log.name, &path, reason, note);
                 }
             }
         }
@@ -342,7 +342,7 @@ impl Survey<'_> {
         let note = format!(
             "the commit log has offset {recorded} for group {group}, but a SEEK may have followed; the offset is not used"
         );
-        self.plan.note_damaged_file(&log.name, &layout::group_offset(&log.dir, group), "group-doubtful", note);
+        self.plan.report_damaged_file(&log.name, &layout::group_offset(&log.dir, group), "group-doubtful", note);
         None
     }
 
@@ -358,7 +358,7 @@ impl Survey<'_> {
                         .into()
                 }
             };
-            self.plan.note_damaged_file(&log.name, &path, "watermark-unreadable", note);
+            self.plan.report_damaged_file(&log.name, &path, "watermark-unreadable", note);
         } else if start == log.start() {
             return;
         }
@@ -373,14 +373,14 @@ impl Survey<'_> {
             return;
         }
         let reason = log.toml_damage.clone().unwrap_or_else(|| "its log id is lost".into());
-        let result = if log.is_toml_whole {
+        let result = if log.is_toml_intact {
             "its settings are restored, and nothing else is lost".into()
         } else {
             settings::advice(&log.name, &log.toml)
         };
         let note = format!("{reason}; {result}");
         let path = layout::log_toml(&log.dir);
-        self.plan.note_damaged_file(&log.name, &path, "topic-unreadable", note);
+        self.plan.report_damaged_file(&log.name, &path, "topic-unreadable", note);
         self.plan.write(path, log.toml.render().into());
     }
 
@@ -400,7 +400,7 @@ impl Survey<'_> {
                      its message is stored again"
                 }
             };
-            self.plan.note_damaged_file(&log.name, &path, PRODUCERS_UNREADABLE, note.into());
+            self.plan.report_damaged_file(&log.name, &path, PRODUCERS_UNREADABLE, note.into());
         }
         let (mut known, transactions) = parsed.unwrap_or_default();
         let count = known.publishes.len();

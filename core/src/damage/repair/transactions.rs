@@ -122,7 +122,7 @@ impl<'a> TransactionTracker<'a> {
     }
 
     /// Processes the next valid frame of the segments.
-    pub(super) fn note(&mut self, frame: &Frame<'_>) {
+    pub(super) fn track_frame(&mut self, frame: &Frame<'_>) {
         self.take_spare_below(frame.offset);
         // Unlike a frame from the commit log, a frame from a segment was present when the stored index was built.
         let is_committed = self.stored.fate_of(frame) == Fate::Committed;
@@ -187,7 +187,7 @@ impl TransactionSurvey {
         redo: &Redo,
         outdated: OrderedSet<String>,
     ) -> TransactionSurvey {
-        let has_lost_records = commit_log.is_some_and(|log| log.plan().repair.has_lost_records)
+        let has_lost_records = commit_log.is_some_and(|log| log.plan_repair().repair.has_lost_records)
             || outdated.contains(&layout::topic(layout::COMMIT_LOG));
         TransactionSurvey {
             outcomes: KnownOutcomes::of_commit_log(redo),
@@ -229,7 +229,7 @@ impl TransactionSurvey {
         }
         let mut segments = Vec::new();
         for segment in found {
-            let offsets = segment.base..segment.whole_to;
+            let offsets = segment.base..segment.intact_to;
             if unmarked.values().any(|records| overlap(&records.offsets, &offsets)) {
                 segments.push(RepairedSegment {
                     salt: Salt::new(&log.toml.log_id, segment.base),
@@ -254,7 +254,7 @@ impl TransactionSurvey {
 
     /// Adds the changes for transactions to an otherwise complete plan, and counts the lost messages. `redo` has the
     /// commit log's records for the logs that were not surveyed.
-    pub(super) async fn plan(
+    pub(super) async fn plan_repair(
         mut self,
         originals: &PreRepairView,
         plan: &mut RepairPlan,
@@ -263,14 +263,14 @@ impl TransactionSurvey {
     ) -> Result<(), IoError> {
         self.has_lost_records |= plan.repair.has_lost_records;
         let unmarked = self.keep_doubtful(plan);
-        let mut wanted = unmarked.clone();
-        wanted.extend(self.losses.iter().flat_map(|log| &log.batches).filter_map(|batch| batch.transaction));
-        let mut replay = self.ask_coordinator(originals, plan, redo, &wanted).await?;
-        wanted.extend(replay.interrupted.keys());
+        let mut requested = unmarked.clone();
+        requested.extend(self.losses.iter().flat_map(|log| &log.batches).filter_map(|batch| batch.transaction));
+        let mut replay = self.ask_coordinator(originals, plan, redo, &requested).await?;
+        requested.extend(replay.interrupted.keys());
         // If an earlier start had lost a commit, it has stored an abort. So the coordinator's commits are as reliable
         // as a marker, but its aborts are not.
-        wanted.retain(|transaction| replay.outcomes.get(transaction) != Some(&true));
-        self.outcomes.search(originals, wanted).await?;
+        requested.retain(|transaction| replay.outcomes.get(transaction) != Some(&true));
+        self.outcomes.search(originals, requested).await?;
         for (transaction, commits) in &replay.outcomes {
             self.outcomes.ended.entry(*transaction).or_insert(*commits);
         }
@@ -280,14 +280,14 @@ impl TransactionSurvey {
         if let Some(kafka_commits) = &self.kafka_commits {
             replay.outcomes.extend(outcomes.ended.clone());
             let left_open = outcomes.open.iter().filter(|it| outcomes.is_open(it)).copied().collect();
-            kafka_commits.plan(plan, replay, &left_open, originals.io.now().wall_ms);
+            kafka_commits.plan_repair(plan, replay, &left_open, originals.io.now().wall_ms);
         }
         let has_transactions = originals.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS);
         for log in self.losses {
             plan.repair.losses.add(log, has_transactions, &outcomes.ended, |transaction| outcomes.is_open(transaction));
         }
         for mut log in self.logs {
-            log.plan(plan, outcomes, &undecided);
+            log.plan_repair(plan, outcomes, &undecided);
             let path = layout::producers(&log.name.dir());
             if log.is_changed(plan) && plan.changes.iter().all(|change| change.path != path) {
                 let (file, _) = originals.read(&path).await?.unwrap_or_default();
@@ -319,17 +319,17 @@ impl TransactionSurvey {
         doubtful
     }
 
-    /// Replays `__kafka_commits` if it may know the outcome of a `wanted` transaction, or if the repair may have to
+    /// Replays `__kafka_commits` if it may know the outcome of a `requested` transaction, or if the repair may have to
     /// append to it.
     async fn ask_coordinator(
         &mut self,
         originals: &PreRepairView,
         plan: &mut RepairPlan,
         redo: &mut Redo,
-        wanted: &OrderedSet<TransactionKey>,
+        requested: &OrderedSet<TransactionKey>,
     ) -> Result<CoordinatorState, IoError> {
         let name = LogName::topic(layout::KAFKA_COMMITS);
-        let (dir, is_needed) = (name.dir(), !wanted.is_empty() || !self.new_partitions.is_empty());
+        let (dir, is_needed) = (name.dir(), !requested.is_empty() || !self.new_partitions.is_empty());
         if is_needed && self.kafka_commits.is_none() && !originals.list(&dir).await?.is_empty() {
             match identify(originals, name, LogId::default(), redo).await {
                 Ok(log) => self.kafka_commits = Some(KafkaCommits::unrepaired(originals, log).await?),
@@ -344,7 +344,7 @@ impl TransactionSurvey {
         }
         // Force this log first: the repair may settle records because of a commit that is only in the page cache.
         plan.rely_on(&kafka_commits.log);
-        kafka_commits.replay(originals, wanted.clone(), self.new_partitions.clone(), may_be_short).await
+        kafka_commits.replay(originals, requested.clone(), self.new_partitions.clone(), may_be_short).await
     }
 
     /// Applies the operator's decisions to the transactions whose outcome matters and is unknown, and returns those
@@ -372,7 +372,7 @@ impl TransactionSurvey {
                      groups, and nothing shows its outcome",
                     interrupted.id
                 );
-                plan.note_damaged_file(&name, &layout::log(&name.dir()), UNDECIDED, note);
+                plan.report_damaged_file(&name, &layout::log(&name.dir()), UNDECIDED, note);
                 undecided.insert(*transaction);
             }
         }
@@ -391,11 +391,13 @@ impl TransactionalLog {
     /// Whether the plan changes this log's segments, watermark or `producers` file.
     fn is_changed(&self, plan: &RepairPlan) -> bool {
         let dir = self.name.dir();
-        let (segments, small) = (layout::log(&dir), [layout::watermark(&dir), layout::producers(&dir)]);
-        plan.changes.iter().any(|change| layout::is_in(&change.path, &segments) || small.contains(&change.path))
+        let (segments, metadata_files) = (layout::log(&dir), [layout::watermark(&dir), layout::producers(&dir)]);
+        plan.changes
+            .iter()
+            .any(|change| layout::is_in(&change.path, &segments) || metadata_files.contains(&change.path))
     }
 
-    fn plan(&mut self, plan: &mut RepairPlan, outcomes: &KnownOutcomes, undecided: &OrderedSet<TransactionKey>) {
+    fn plan_repair(&mut self, plan: &mut RepairPlan, outcomes: &KnownOutcomes, undecided: &OrderedSet<TransactionKey>) {
         let dir = self.name.dir();
         let mut committed = OrderedMap::new();
         for (transaction, UnmarkedRecords { offsets, count, stored }) in &self.unmarked {
@@ -421,7 +423,7 @@ impl TransactionalLog {
                 "transaction {serial} of producer {producer_id} has records within offsets {first} to {last}, and no \
                  marker; {result}"
             );
-            plan.note_damaged_file(&self.name, &layout::log(&dir), reason, note);
+            plan.report_damaged_file(&self.name, &layout::log(&dir), reason, note);
         }
         for segment in core::mem::take(&mut self.segments) {
             let path = layout::segment(&dir, segment.offsets.start);

@@ -44,7 +44,7 @@ fn frames(log: &[Vec<u8>]) -> impl Iterator<Item = Frame<'_>> {
     (0..).zip(log).map(|(offset, payload)| frame::interpret(offset, payload).unwrap())
 }
 
-fn noted(mut index: TransactionIndex, log: &[Vec<u8>]) -> TransactionIndex {
+fn with_frames(mut index: TransactionIndex, log: &[Vec<u8>]) -> TransactionIndex {
     frames(log).for_each(|frame| index.add_frame(0, &frame));
     index
 }
@@ -56,17 +56,17 @@ fn fates(index: &TransactionIndex, log: &[Vec<u8>]) -> Vec<Fate> {
 #[test]
 fn p24_after_a_lost_marker_the_next_one_commits_only_its_own_records() {
     let mut log = Vec::from([record(7, 1), record(7, 2), marker(7, 2, 1, true)]);
-    let index = noted(TransactionIndex::default(), &log);
+    let index = with_frames(TransactionIndex::default(), &log);
     assert_eq!(fates(&index, &log), [Fate::Open, Fate::Committed, Fate::Marker]);
     log.push(marker(7, 1, 0, false));
-    assert_eq!(fates(&noted(index, &log), &log), [Fate::Aborted, Fate::Committed, Fate::Marker, Fate::Marker]);
+    assert_eq!(fates(&with_frames(index, &log), &log), [Fate::Aborted, Fate::Committed, Fate::Marker, Fate::Marker]);
 }
 
 #[test]
 fn p24_an_abort_after_a_run_hides_only_frames_that_still_name_the_transaction() {
     let log = [record(7, 1)];
-    let mut index = noted(TransactionIndex::default(), &log);
-    index.note_run(2);
+    let mut index = with_frames(TransactionIndex::default(), &log);
+    index.track_run(2);
     index.add_frame(0, &frame::interpret(2, &marker(7, 1, 0, false)).unwrap());
     assert_eq!((index.hidden_in(0..2), fates(&index, &log)[0]), (0, Fate::Aborted));
 }
@@ -74,7 +74,7 @@ fn p24_an_abort_after_a_run_hides_only_frames_that_still_name_the_transaction() 
 #[test]
 fn p24_records_of_which_nothing_is_known_are_not_committed() {
     let log = [record(7, 1), record(7, 1), marker(7, 1, 0, false), record(7, 2)];
-    let mut index = noted(TransactionIndex::default(), &log[..3]);
+    let mut index = with_frames(TransactionIndex::default(), &log[..3]);
     for (start, kept) in [(1, 1), (3, 0)] {
         index.forget_below(start);
         assert_eq!(fates(&index, &log), [Fate::Aborted, Fate::Aborted, Fate::Marker, Fate::Open]);
@@ -142,8 +142,8 @@ proptest! {
             }
             serials[producer] += 1;
         }
-        let at_roll = noted(TransactionIndex::default(), &log[..=roll.index(log.len())]);
-        let index = noted(at_roll.clone(), &log);
+        let at_roll = with_frames(TransactionIndex::default(), &log[..=roll.index(log.len())]);
+        let index = with_frames(at_roll.clone(), &log);
         prop_assert_eq!(&fates(&index, &log), &expected);
         let hidden = expected.iter().filter(|fate| matches!(fate, Fate::Aborted | Fate::Marker)).count();
         prop_assert_eq!(index.hidden_in(0..60), hidden as u64);
@@ -153,6 +153,6 @@ proptest! {
         prop_assert_eq!(file.len() as u64, producers::file_bytes(0, 0) + stored.encoded_bytes());
         let (_, read) = producers::parse_with_transactions(&file, &LOG_ID).unwrap();
         prop_assert_eq!(&read, &at_roll);
-        prop_assert_eq!(noted(read, &log), index);
+        prop_assert_eq!(with_frames(read, &log), index);
     }
 }

@@ -1,7 +1,7 @@
 //! Admits the records, the markers and the outcomes of Kafka's transactions (P24).
 //!
 //! An open transaction holds readers back, so nothing may keep it from ending. Markers and outcomes are exempt from the
-//! capacities and from the limits of the queue, and have [space of their own](crate::log::abort_room).
+//! capacities and from the limits of the queue, and have [space of their own](crate::log::abort_space).
 
 use super::{Admission, BROKER, frame_bytes};
 use crate::api::{Content, Publish};
@@ -31,12 +31,12 @@ impl LogHandle {
         let (transaction, size) = (TransactionKey { producer_id: head.producer_id, serial }, frame_bytes(publish));
         let begins = log.transactions().find_open(transaction).is_none();
         let lacks_memory = || if begins { log.admit_producer_state().err() } else { None };
-        if let Some(refusal) = log.refuse(publish, size).or_else(lacks_memory) {
-            return Admission::Refused(refusal);
+        if let Some(error) = log.refuse(publish, size).or_else(lacks_memory) {
+            return Admission::Refused(error);
         }
-        let needed = if begins { size + log.room_of_marker() } else { size };
+        let needed = if begins { size + log.space_of_marker() } else { size };
         let admission = log.wait_for_queue(connection).or_else(|| log.keep_capacity(size));
-        if let Some(admission) = admission.or_else(|| log.make_room(needed)) {
+        if let Some(admission) = admission.or_else(|| log.find_space(needed)) {
             return admission;
         }
         let (durable, time_ms, count) = (log.own_durable(), log.io.now().wall_ms, head.count);
@@ -44,13 +44,17 @@ impl LogHandle {
             let kind = batch.kind_byte();
             frame::encode(bytes, salt, offset, durable, kind, time_ms, |out| batch.encode_with_serial(out, serial));
         });
-        log.segments.active_mut().index.note_compressed();
-        log.note_records(offset..log.next(), transaction, head.producer_epoch);
+        log.segments.active_mut().index.mark_compressed();
+        log.track_records(offset..log.next(), transaction, head.producer_epoch);
         if let Some(id) = publish.id {
-            log.dedup.note(id, StoredPublish { offset, count, time_ms, fingerprint: None }, log.rules.dedup);
+            log.dedup.remember_publish(
+                id,
+                StoredPublish { offset, count, time_ms, fingerprint: None },
+                log.rules.dedup,
+            );
         }
         if batch.due().needs_look_ahead() {
-            log.hints.note_scheduled(log.next());
+            log.hints.remember_scheduled(log.next());
         }
         log.commit.share_queue(connection);
         if !log.is_sharing() {
@@ -64,7 +68,7 @@ impl LogHandle {
         let log = &mut *self.borrow_mut();
         let size = frame_bytes(publish);
         // With its offsets, a commit can be larger than the space that was kept for it.
-        if let Some(admission) = log.make_room_for_end(size, log.abort_room.bytes) {
+        if let Some(admission) = log.find_space_for_end(size, log.abort_space.bytes) {
             return admission;
         }
         let offset = log.put_publish(BROKER, publish, size);
@@ -75,8 +79,8 @@ impl LogHandle {
     }
 
     /// Finds room for a barrier and one marker. `None`: there is room. After a refusal the caller has to try again.
-    pub(crate) fn make_room_for_marker(&self) -> Option<Admission> {
-        self.borrow_mut().make_room_for_end(MARKER_BYTES, 0)
+    pub(crate) fn find_space_for_marker(&self) -> Option<Admission> {
+        self.borrow_mut().find_space_for_end(MARKER_BYTES, 0)
     }
 
     /// Ends a transaction in this log, also one without records here. There must be room. Returns the marker's offset.
@@ -89,36 +93,36 @@ impl LogHandle {
         let offset = log.put(1, MARKER_BYTES, |bytes, salt, offset| {
             frame::encode(bytes, salt, offset, durable, batch.kind_byte(), wall_ms, |out| batch.encode(out));
         });
-        log.segments.active_mut().index.note_compressed();
-        log.note_marker(offset, marker);
+        log.segments.active_mut().index.mark_compressed();
+        log.track_marker(offset, marker);
         offset
     }
 }
 
 impl Log {
     /// `kept`: the reserved space that must be left after the frame.
-    fn make_room_for_end(&mut self, size: u64, kept: u64) -> Option<Admission> {
+    fn find_space_for_end(&mut self, size: u64, kept: u64) -> Option<Admission> {
         // On a full disk a roll may never begin.
-        if self.roll == Roll::Running || (self.roll == Roll::Wanted && !self.space.full) {
+        if self.roll == Roll::Running || (self.roll == Roll::Requested && !self.space.full) {
             return Some(Admission::Wait);
         }
         if self.commit.write_blocked() {
             return Some(self.no_space());
         }
-        let end = self.active().end + self.room_of_end(size);
+        let end = self.active().end + self.space_of_end(size);
         if end > self.rules.segment_bytes && self.next() > self.active().base && !self.space.full {
-            self.roll = Roll::Wanted;
+            self.roll = Roll::Requested;
             return Some(Admission::Wait);
         }
         let needed = end + kept;
         if self.config.space_ahead == 0 || needed <= self.space.ready {
-            self.abort_room.has_asked = false;
+            self.abort_space.was_requested = false;
             return None;
         }
         if self.space.coming.is_none() {
             if !self.space.full {
                 self.reserve(needed);
-            } else if core::mem::replace(&mut self.abort_room.has_asked, true) {
+            } else if core::mem::replace(&mut self.abort_space.was_requested, true) {
                 return Some(self.no_space());
             } else {
                 self.reserve_exactly(needed);

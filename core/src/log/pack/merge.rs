@@ -97,7 +97,7 @@ impl Log {
         self.commit.recent.forget_below(offsets.end);
         let segment = self.segments.at_mut(first);
         (segment.file, segment.end, segment.index, segment.removed) = (new.file, new.end, new.index, new.removed);
-        (segment.kept, segment.checked, segment.heals) = (None, SegmentHealth::Whole, segment.heals + 1);
+        (segment.kept, segment.checked, segment.heals) = (None, SegmentHealth::Intact, segment.heals + 1);
         self.resize(new.end, old_bytes);
         self.retention.due = true;
         old.iter().for_each(|(_, file)| self.storage.indexes.forget(*file));

@@ -136,7 +136,7 @@ impl PackOutput {
         let (mut stamp, end) = (self.stamp_read, frame.offset + frame.count);
         if changes.needs_stamp {
             let new = TombstoneStamp { since_ms: self.wall_ms, end: keys.end.min(segment_end) };
-            keys.note(new);
+            keys.keep_tombstone(new);
             stamp = Some(new);
         }
         self.is_required |= changes.is_required || changes.needs_stamp;
@@ -205,7 +205,7 @@ impl PackOutput {
     /// `stamp`: for its tombstones, if it has any.
     fn copy(&mut self, frame: &Frame<'_>, stamp: Option<TombstoneStamp>) {
         self.begin_frame(frame.offset, stamp.filter(|_| has_tombstone(frame)));
-        self.index.note_frame(self.position, frame);
+        self.index.add_frame(self.position, frame);
         self.removed += frame.removed_offsets();
         self.append(|bytes, salt| frame::seal(bytes, salt, frame.offset, frame.payload));
     }
@@ -237,7 +237,7 @@ impl PackOutput {
 
     fn write_run(&mut self, run: RemovedRun) {
         let (payload, Range { start, end }) = (run.payload(self.wall_ms), run.offsets);
-        self.index.note(start, self.position, i64::MIN);
+        self.index.add_position(start, self.position, i64::MIN);
         self.append(|bytes, salt| frame::seal(bytes, salt, start, &payload));
         self.removed += end - start;
     }

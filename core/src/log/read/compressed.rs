@@ -68,7 +68,7 @@ impl FrameSink<'_> {
     fn may_pass(&self, frame: &Frame<'_>, batch: &RecordBatch<'_>) -> bool {
         self.options.takes_compressed.is_some_and(|takes| takes(batch))
             && frame.offset >= self.log.borrow().start()
-            && frame.offset + frame.count <= self.wanted.limit
+            && frame.offset + frame.count <= self.requested.limit
             && frame.count <= self.messages_left()
             && (frame.offset == self.delivered.next || self.delivered.messages.is_empty())
             && self.delivered.next + u64::from(batch.head.trailing_gap) < frame.offset + frame.count
@@ -95,7 +95,7 @@ impl FrameSink<'_> {
             return false;
         }
         let fitting = self.bytes_left().saturating_mul(frame.count) / size;
-        let taken = fitting.min(self.messages_left()).min(self.wanted.limit - self.delivered.next).max(1);
+        let taken = fitting.min(self.messages_left()).min(self.requested.limit - self.delivered.next).max(1);
         let left = frame.offset + frame.count - self.delivered.next;
         size > self.log.borrow().io.scaled(UNCACHED_BYTES_MAX) && taken < left / 2
     }

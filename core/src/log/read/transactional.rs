@@ -64,8 +64,8 @@ impl FrameSink<'_> {
         let start = self.delivered.hidden.pop_if(|last| last.end == next).map_or(next, |last| last.start);
         self.delivered.hidden.push(start..end);
         self.delivered.next = end;
-        if end >= self.wanted.limit {
-            self.log.borrow_mut().note_hidden_tail(start..end);
+        if end >= self.requested.limit {
+            self.log.borrow_mut().remember_hidden_tail(start..end);
         }
     }
 }

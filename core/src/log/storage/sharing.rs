@@ -35,7 +35,7 @@ pub(crate) struct Sharing {
     inherited: Cell<Offset>,
     /// The partitions in which a SEEK or DELETE waits for a checkpoint.
     awaiting_checkpoint: RefCell<OrderedSet<PartitionId>>,
-    checkpoint_lacks_room: Cell<bool>,
+    checkpoint_lacks_space: Cell<bool>,
     deletions: InUse,
 }
 
@@ -89,7 +89,7 @@ impl Sharing {
         self.is_open.set(is_open);
     }
 
-    pub(crate) fn note_transaction(&self) {
+    pub(crate) fn record_transaction(&self) {
         self.has_transactions.set(true);
     }
 
@@ -222,16 +222,16 @@ impl Sharing {
     }
 
     pub(crate) fn begin_checkpoint(&self) {
-        self.checkpoint_lacks_room.set(false);
+        self.checkpoint_lacks_space.set(false);
     }
 
     /// The running checkpoint has found the disk full.
     pub(crate) fn fail_checkpoint(&self) {
-        self.checkpoint_lacks_room.set(true);
+        self.checkpoint_lacks_space.set(true);
     }
 
     pub(crate) fn has_checkpoint_failed(&self) -> bool {
-        self.checkpoint_lacks_room.get()
+        self.checkpoint_lacks_space.get()
     }
 
     /// Returns the partitions that have waited for the checkpoint.

@@ -181,8 +181,8 @@ fn a_certificate_differs_once_it_has_expired() {
     (config.process.authority, config.process.certificate_ends_ms) = (["a CA".into()].into(), Some(100));
     let mut primary = first(&config);
     primary.compare(compared::values_of(&config));
-    assert!(!primary.note_expiry(100) && primary.differences().is_empty());
-    assert!(primary.note_expiry(101) && !primary.note_expiry(102));
+    assert!(!primary.mark_if_expired(100) && primary.differences().is_empty());
+    assert!(primary.mark_if_expired(101) && !primary.mark_if_expired(102));
     assert_eq!(open(&primary), ["tls-cert"]);
 }
 

@@ -80,7 +80,7 @@ const CONFIRM_MS: u64 = 1_000;
 const FIND_PRIMARY_MS: u64 = 5_000;
 
 pub(crate) struct StandbySettings {
-    pub(crate) given: ConfiguredPlaces,
+    pub(crate) configured: ConfiguredPlaces,
     pub(crate) takeover_after_ms: u64,
     /// Never begin without any data.
     pub(crate) requires_data: bool,
@@ -101,7 +101,7 @@ enum StandbyResult {
 
 /// The side of a pair that waits. After each tick, message and task, [`Standby::advance`] does what has become due.
 pub(crate) struct Standby {
-    given: Rc<ConfiguredPlaces>,
+    configured: Rc<ConfiguredPlaces>,
     takeover_after_ms: u64,
     succession: Succession,
     tasks: Tasks<StandbyResult>,
@@ -134,7 +134,7 @@ impl Standby {
             known.failures += 1;
         }
         Standby {
-            given: Rc::new(settings.given),
+            configured: Rc::new(settings.configured),
             takeover_after_ms: settings.takeover_after_ms,
             relay_log: RelayLog::new(succession.clone()),
             succession,
@@ -157,9 +157,9 @@ impl Standby {
 
     pub(crate) fn start(&mut self, cx: &mut Context) {
         self.begun = cx.now();
-        let given = self.given.clone();
+        let configured = self.configured.clone();
         let look = |io| async move {
-            StandbyResult::Directories(survey::own_set(&io, &given).await, survey::old_primary(&io).await)
+            StandbyResult::Directories(survey::own_set(&io, &configured).await, survey::old_primary(&io).await)
         };
         self.rounds.set_reader(self.tasks.spawn(cx, None, look));
         self.tick(cx);
@@ -235,7 +235,7 @@ impl Standby {
             self.watch.heard(message.state);
             self.remember_primary(&message);
             if self.keeps_relay_log() {
-                self.relay_log.heard(cx, message.relay, Instant(message.asked_ns));
+                self.relay_log.heard(cx, message.relay, Instant(message.requested_ns));
             }
             self.topics.heard(cx, message);
         }
@@ -352,8 +352,9 @@ impl Standby {
 
     fn update_mirror(&mut self, cx: &mut Context, set: LogId) {
         debug_assert!(!self.side.has_messages(), "only a machine without messages mirrors the store");
-        let (given, succession) = (self.given.clone(), self.succession.clone());
-        let update = |io| async move { StandbyResult::Mirror(survey::mirror(&io, &given, &succession, set).await) };
+        let (configured, succession) = (self.configured.clone(), self.succession.clone());
+        let update =
+            |io| async move { StandbyResult::Mirror(survey::mirror(&io, &configured, &succession, set).await) };
         self.rounds.set_reader(self.tasks.spawn(cx, None, update));
     }
 
@@ -381,7 +382,7 @@ impl Standby {
         let (now, is_ordered) = (cx.now(), self.ending.take_order());
         let (set, alive) = match self.side.situation() {
             Some(SurveyResult::Owner(_)) => return Some(Decision::Serve),
-            Some(SurveyResult::Refused(sentence)) => return Some(Decision::Refuse(sentence.clone())),
+            Some(SurveyResult::Refused(message)) => return Some(Decision::Refuse(message.clone())),
             Some(SurveyResult::Yielded(alive)) => {
                 let is_image = alive.stage == HeartbeatStage::Serving;
                 let silence_ms = if is_image { TAKEOVER_AFTER_MS_MIN } else { ABANDONED_MS };
@@ -432,7 +433,7 @@ impl Standby {
             self.link.target.as_ref().is_some_and(|target| target.key == set),
             "the link belongs to the primary that is replaced"
         );
-        cx.report("TAKING_OVER", [("reason", FieldValue::Text(reason.sentence().into()))]);
+        cx.report("TAKING_OVER", [("reason", FieldValue::Text(reason.description().into()))]);
         let mut known = self.succession.known();
         (known.from, known.is_ordered, known.serves_healthy) = (Some(set), is_ordered, cx.config.serve_healthy);
         known.start_bytes = ballast::start_bytes(&cx.io, &cx.config);
@@ -476,7 +477,7 @@ impl Standby {
 
     fn probe_store_if_due(&mut self, cx: &mut Context, is_for_takeover: bool) {
         if self.fitness.begin_store_probe(cx.now(), is_for_takeover) {
-            let store = store_of(&self.given);
+            let store = store_of(&self.configured);
             self.tasks.spawn(cx, None, |io| async move {
                 StandbyResult::StoreProbe(is_for_takeover, io.on_copy(store).call(Effect::ProbeWrite).await.map(drop))
             });
@@ -486,13 +487,14 @@ impl Standby {
     fn probe_disk_if_due(&mut self, cx: &mut Context) {
         let (lag_bytes, is_in_round) = (self.mirror.lag_bytes(self.upload_progress()), self.rounds.is_reading());
         // A running round needs the free space itself. Meanwhile a probe only shows that the disk works.
-        if is_in_round && (!self.mirror.has_update() || self.fitness.lacks_room()) {
+        if is_in_round && (!self.mirror.has_update() || self.fitness.lacks_space()) {
             return;
         }
         if self.fitness.begin_disk_probe(cx.now(), if is_in_round { None } else { Some(lag_bytes) }) {
             let bytes = if is_in_round { 0 } else { lag_bytes + ballast::start_bytes(&cx.io, &cx.config) };
-            let probe =
-                |io: Io| async move { StandbyResult::DiskProbe(ballast::probe_room(&io.on_copy(HOME), bytes).await) };
+            let probe = |io: Io| async move {
+                StandbyResult::DiskProbe(ballast::probe_free_space(&io.on_copy(HOME), bytes).await)
+            };
             self.tasks.spawn(cx, None, probe);
         }
     }
@@ -520,7 +522,7 @@ impl Standby {
     }
 
     fn poll_if_due(&mut self, cx: &mut Context) {
-        let (now, store) = (cx.now(), store_of(&self.given));
+        let (now, store) = (cx.now(), store_of(&self.configured));
         let missing_ms = self.takeover_after_ms.checked_sub(self.watch.silent_ms()).filter(|ms| *ms > 0);
         if self.polls.begin_if_due(now, self.is_in_doubt(now), missing_ms) {
             let poll = |io: Io| async move { StandbyResult::Poll(now, io.on_copy(store).last_write().await) };
@@ -541,7 +543,7 @@ impl Standby {
         if let (Some(SurveyResult::Unused), Some(last_write), false) = (self.side.situation(), last_write, has_changed)
             && (last_write.is_none() || self.watch.silent_ms() >= ABANDONED_MS)
         {
-            let store = store_of(&self.given);
+            let store = store_of(&self.configured);
             let claim =
                 |io: Io| async move { StandbyResult::Claim(survey::claim_unused(io.on_copy(store), last_write).await) };
             self.rounds.set_reader(self.tasks.spawn(cx, None, claim));
@@ -552,7 +554,7 @@ impl Standby {
             primary: self.upload_progress(),
             is_in_doubt: self.is_in_doubt(now),
             has_store_changed: has_changed,
-            lacks_room: self.fitness.lacks_room(),
+            lacks_space: self.fitness.lacks_space(),
             awaits_takeover: self.side.awaits_takeover(),
         };
         if self.rounds.take_due(now, &causes) {
@@ -571,8 +573,8 @@ impl Standby {
         {
             return self.update_mirror(cx, set);
         }
-        let (given, succession) = (self.given.clone(), self.succession.clone());
-        let look = |io| async move { StandbyResult::Survey(survey::survey(&io, &given, &succession).await) };
+        let (configured, succession) = (self.configured.clone(), self.succession.clone());
+        let look = |io| async move { StandbyResult::Survey(survey::survey(&io, &configured, &succession).await) };
         self.rounds.set_reader(self.tasks.spawn(cx, None, look));
     }
 
@@ -588,7 +590,7 @@ impl Standby {
         self.link.say(LinkMessage {
             state,
             obstacle: self.own_obstacle(now).unwrap_or_default().into(),
-            asked_ns: now.0,
+            requested_ns: now.0,
             answered_ns: self.link.last().and_then(|primary| primary.answered_ns),
             topics_version: self.topics.version(),
             features: topic_file::known_features().map(String::from).collect(),
@@ -680,7 +682,7 @@ impl Standby {
             return;
         }
         if self.reported.is_none() {
-            let store = self.given.store.as_ref().expect("a pair has a store").name.clone();
+            let store = self.configured.store.as_ref().expect("a pair has a store").name.clone();
             cx.report("STANDBY", [("store", FieldValue::Text(store))]);
         }
         let mut obstacle = self.obstacle(now);

@@ -43,7 +43,7 @@ pub(super) struct RoundCauses<'a> {
     /// A poll has shown a write to the store since the last round began.
     pub(super) has_store_changed: bool,
     /// The last probe has found too little free space on the disk.
-    pub(super) lacks_room: bool,
+    pub(super) lacks_space: bool,
     pub(super) awaits_takeover: bool,
 }
 
@@ -110,7 +110,7 @@ impl MirrorRounds {
             since_ms >= self.pause_ms.min(PAUSE_MS.1)
         } else if mirror.is_store_remade(primary) && self.progress.store_run != primary.store_run {
             since_ms >= AFTER_REBUILD_MS
-        } else if causes.lacks_room && mirror.lag_bytes(primary) > 0 {
+        } else if causes.lacks_space && mirror.lag_bytes(primary) > 0 {
             // The lag is only an upper bound, so the free space may be enough after all.
             since_ms >= POLL_MS
         } else if !mirror.lost().is_empty() && since_ms >= ROUND_MS {

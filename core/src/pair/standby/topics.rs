@@ -37,7 +37,7 @@ impl PrimaryTopics {
             self.list = Some((message.topics_version, topics));
         }
         if self.list.as_ref().is_some_and(|(version, _)| *version == message.topics_version) {
-            self.confirmed = Instant(message.asked_ns);
+            self.confirmed = Instant(message.requested_ns);
             cx.notify(Notice::Wake(WakeCondition::Topics));
         }
     }
@@ -66,8 +66,8 @@ impl PrimaryTopics {
         let view = |name: &Arc<str>| match topics.rows.get(name) {
             // The error is the same whether the topic exists or not (P14).
             _ if !may(Right::Observe, name) => {
-                let sentence = format!("{} has no right for the topic {name}", op.caller.principal().name());
-                Err(RequestError::new(Code::Denied, sentence))
+                let message = format!("{} has no right for the topic {name}", op.caller.principal().name());
+                Err(RequestError::new(Code::Denied, message))
             }
             Some(Some(row)) => Ok(row.view(may(Right::Consume, name))),
             Some(None) => Err(RequestError::new(Code::Corrupt, format!("the topic {name} is damaged"))),

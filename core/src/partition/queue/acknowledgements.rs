@@ -68,8 +68,8 @@ impl Queue {
         if !accepted.is_empty() {
             match self.ledger.append_confirmation(cx, &accepted) {
                 JournalAppend::At(at) => self.finish(cx, topic, &accepted, at),
-                JournalAppend::Later => return Ok(Some(self.ledger.wait_for_room(cx))),
-                JournalAppend::Full => return Err(self.no_room()),
+                JournalAppend::Later => return Ok(Some(self.ledger.wait_for_space(cx))),
+                JournalAppend::Full => return Err(self.no_space()),
             }
         }
         self.ledger.reject_all(&rejected, REJECTED);

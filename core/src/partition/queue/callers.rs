@@ -72,7 +72,7 @@ impl Callers {
 
     pub(super) fn name_of(&self, consumer: &Consumer) -> Rc<str> {
         match consumer {
-            Consumer::Connection(id) => self.get(*id).map(Caller::shown_name).unwrap_or_default(),
+            Consumer::Connection(id) => self.get(*id).map(Caller::rendered_name).unwrap_or_default(),
             Consumer::Named(name) => name.clone(),
             Consumer::Absent(_) => ABSENT.into(),
         }

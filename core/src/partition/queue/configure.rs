@@ -6,7 +6,7 @@ use crate::api::Reply;
 use crate::context::Context;
 use crate::io::StorageError;
 use crate::operation::{Caller, HandlerOutcome, HandlerResult, Operation, WakeCondition};
-use crate::partition::settings::{not_stored, refusal};
+use crate::partition::settings::{not_stored, storage_error};
 use crate::partition::topic::PartitionState;
 use crate::queue_settings::{QueueChange, QueueSettings};
 use alloc::boxed::Box;
@@ -60,7 +60,7 @@ impl Queue {
             (Some(operation), Err(error)) => not_stored(cx, operation.id, &format!("work queue {}", self.name), error),
             (None, Ok(())) => {}
             // A full disk must not stop a deletion (P11).
-            (None, Err(error)) => drop(refusal(cx, &format!("work queue {}", self.name), error)),
+            (None, Err(error)) => drop(storage_error(cx, &format!("work queue {}", self.name), error)),
         }
         cx.pump_soon(self.key());
         topic.wake(cx, &WakeCondition::Reads(self.key()));

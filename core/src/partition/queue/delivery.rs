@@ -71,8 +71,8 @@ impl Queue {
         let is_lone = self.is_lone_job_due(cx, topic, worker, request.share_bytes_max.is_some());
         if is_lone || self.has_lone_jobs() {
             self.lone_jobs.forget_ended(self.ledger.leases());
-            let is_of_redis = op.is_for_streams && request.share_bytes_max.is_none();
-            if !is_of_redis
+            let keeps_failed_jobs = op.has_stream_rules && request.share_bytes_max.is_none();
+            if !keeps_failed_jobs
                 && let Some(pause) =
                     self.worker_load(cx, &op.caller, op.received).pause(cx, op, is_lone, request.wait_ms)
             {
@@ -137,7 +137,7 @@ impl Queue {
                  queue can have; cancel some, or set max-deliveries"
             )
         } else {
-            return cx.memory.refusal(MemoryCategory::State);
+            return cx.memory.full_error(MemoryCategory::State);
         };
         RequestError::new(Code::TooManyPending, message)
     }
@@ -170,7 +170,7 @@ impl Queue {
     /// How many more messages a consumer may reserve (P13): a connection over all work queues, a name in each of them. For streams
     /// only `--max-pending` holds.
     fn reservations_left(&self, cx: &Context, op: &Operation, reserved: u64) -> Result<u64, RequestError> {
-        if op.is_for_streams {
+        if op.has_stream_rules {
             return Ok(u64::MAX);
         }
         let consumer = &op.caller.consumer();
@@ -252,14 +252,14 @@ impl Queue {
         purpose: ReadPurpose,
     ) -> HandlerOutcome {
         self.callers.add(&op.caller);
-        if op.is_for_streams && taken.iter().any(|taken| taken.offset >= topic.log.start()) {
+        if op.has_stream_rules && taken.iter().any(|taken| taken.offset >= topic.log.start()) {
             self.list_member(cx, op);
         }
         HandlerOutcome::Blocking { reply_bytes: self.reads.begin(cx, topic, op, taken, purpose) }
     }
 
     fn list_member(&mut self, cx: &Context, op: &Operation) {
-        if let (true, Consumer::Named(name)) = (op.is_for_streams, op.caller.consumer()) {
+        if let (true, Consumer::Named(name)) = (op.has_stream_rules, op.caller.consumer()) {
             self.members.see(cx, name);
         }
     }

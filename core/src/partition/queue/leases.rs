@@ -67,8 +67,8 @@ impl Queue {
         }
         let at = match self.ledger.append_confirmation(cx, &offsets) {
             JournalAppend::At(at) => at,
-            JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
-            JournalAppend::Full => return Err(self.no_room()),
+            JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
+            JournalAppend::Full => return Err(self.no_space()),
         };
         let count = offsets.len() as u64;
         let answer = if level.unwrap_or(cx.default_level()).definition().needs_copies {
@@ -101,11 +101,11 @@ impl Queue {
         self.wake(cx, topic);
     }
 
-    pub(super) fn no_room(&self) -> RequestError {
-        self.no_room_for("the confirmation", "nothing was confirmed")
+    pub(super) fn no_space(&self) -> RequestError {
+        self.no_space_for("the confirmation", "nothing was confirmed")
     }
 
-    pub(super) fn no_room_for(&self, what: &str, consequence: &str) -> RequestError {
+    pub(super) fn no_space_for(&self, what: &str, consequence: &str) -> RequestError {
         let message = format!("no room to record {what} in work queue {}; {consequence}; try again", self.name);
         RequestError::new(Code::DiskFull, message)
     }
@@ -134,10 +134,10 @@ impl Queue {
             return Err(RequestError::new(Code::NotReserved, message));
         }
         if self.ledger.flush_or_wait(cx).is_some() {
-            return Ok(Err(WakeCondition::Room(self.key())));
+            return Ok(Err(WakeCondition::FreeSpace(self.key())));
         }
         if self.ledger.journal().is_behind() {
-            return Err(self.no_room());
+            return Err(self.no_space());
         }
         let record = Ledger::encode_confirmation(&offsets);
         Ok(Ok(Confirmation { journal: self.log().clone(), record, offsets }))
@@ -184,7 +184,7 @@ impl Queue {
             match self.ledger.append_error(cx, offset, error) {
                 JournalAppend::At(_) => {}
                 // If the record waited, a checkpoint could take its place. That says that the message is dying, but not why.
-                JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
+                JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
                 JournalAppend::Full => self.ledger.leases_mut().set_error(offset, error),
             }
         }
@@ -233,8 +233,8 @@ impl Queue {
         if self.leases().error(offset) != Some(error) {
             match self.ledger.append_error(cx, offset, error) {
                 JournalAppend::At(_) => {}
-                JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
-                JournalAppend::Full => return Err(self.no_room_for("the failure", "nothing was rejected")),
+                JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
+                JournalAppend::Full => return Err(self.no_space_for("the failure", "nothing was rejected")),
             }
         }
         match self.ledger.reject(cx, offset) {
@@ -244,8 +244,8 @@ impl Queue {
                 self.advance(cx, topic);
                 Ok(HandlerOutcome::Pending)
             }
-            JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
-            JournalAppend::Full => Err(self.no_room_for("the failure", "nothing was rejected")),
+            JournalAppend::Later => Ok(self.ledger.wait_for_space(cx)),
+            JournalAppend::Full => Err(self.no_space_for("the failure", "nothing was rejected")),
         }
     }
 

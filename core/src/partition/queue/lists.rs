@@ -114,7 +114,7 @@ impl Queue {
         }
         let render_consumer = |consumer: &Consumer| {
             let (connection, mut name) = self.callers.render(consumer);
-            if op.is_for_streams {
+            if op.has_stream_rules {
                 op.caller.shorten(&mut name);
             }
             (connection, name)
@@ -189,13 +189,13 @@ impl Queue {
     pub(in crate::partition) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerStatus> {
         cx.io.spend(self.leases().pending() * meter::ENTRY);
         let mut list = self.leases().consumers(cx.now(), |consumer| self.callers.render(consumer));
-        if op.is_for_streams {
+        if op.has_stream_rules {
             list = self.members.complete(cx.now(), list);
             list.iter_mut().for_each(|consumer| op.caller.shorten(&mut consumer.name));
         } else if op.caller.usage().wants_run_times {
             list.extend(self.idle_consumers(cx));
         }
-        if op.caller.usage().wants_job_details && !op.is_for_streams {
+        if op.caller.usage().wants_job_details && !op.has_stream_rules {
             self.add_hung_jobs(&mut list);
         }
         list

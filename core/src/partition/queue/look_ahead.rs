@@ -295,11 +295,11 @@ impl LookAhead {
         } else {
             format!("the jobs {partition}{first}-{last}")
         };
-        let sentence = format!(
+        let message = format!(
             "{}; work queue {} has order=key, so later jobs wait until you repair the topic or cancel {jobs}",
-            error.sentence, name
+            error.message, name
         );
-        Err(RequestError { sentence, ..error.clone() })
+        Err(RequestError { message, ..error.clone() })
     }
 
     /// When to try whether the device or a copy has brought the damaged messages back.

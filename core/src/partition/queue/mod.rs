@@ -267,9 +267,9 @@ impl Queue {
         if progress.has_rolled {
             self.ledger.rolled(cx, topic);
         }
-        if progress.has_room {
+        if progress.has_free_space {
             self.ledger.flush(cx);
-            topic.wake(cx, &WakeCondition::Room(self.key()));
+            topic.wake(cx, &WakeCondition::FreeSpace(self.key()));
             if self.look_ahead.record_found(cx, &mut self.ledger) {
                 self.looked_ahead(cx, topic);
             }
@@ -282,7 +282,7 @@ impl Queue {
         if progress.moved == Some(Level::Durable) {
             cx.notify(Notice::Durable(self.key()));
             // A publish can wait for the cancellation that frees its id.
-            topic.wake(cx, &WakeCondition::Room(self.key()));
+            topic.wake(cx, &WakeCondition::FreeSpace(self.key()));
             if self.ledger.forced(cx, topic) {
                 self.advance(cx, topic);
             }
@@ -339,7 +339,7 @@ impl Queue {
     pub(super) fn retire(&mut self, cx: &mut Context, topic: &mut PartitionState) {
         self.log().retire(cx);
         self.report_load(cx, topic);
-        self.progress(cx, topic, LogProgress::ROOM);
+        self.progress(cx, topic, LogProgress::FREE_SPACE);
     }
 
     /// The message at this offset is durable in the dead-letter topic.

@@ -39,8 +39,8 @@ impl Queue {
         }
         let at = match self.ledger.move_to(cx, topic, to) {
             JournalAppend::At(at) => at,
-            JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
-            JournalAppend::Full => return Err(self.no_room_for_move()),
+            JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
+            JournalAppend::Full => return Err(self.no_space_for_move()),
         };
         self.done.clear();
         cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
@@ -70,8 +70,8 @@ impl Queue {
         }
         let at = match self.ledger.reset(cx, topic, to, self.settings.is_ordered()) {
             JournalAppend::At(at) => at,
-            JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
-            JournalAppend::Full => return Err(self.no_room_for_move()),
+            JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
+            JournalAppend::Full => return Err(self.no_space_for_move()),
         };
         self.done.clear();
         self.answer_when_safe(cx, op, at);
@@ -100,7 +100,7 @@ impl Queue {
         Ok(())
     }
 
-    fn no_room_for_move(&self) -> RequestError {
+    fn no_space_for_move(&self) -> RequestError {
         let message = format!("no room to record where work queue {} is; it stays; try again", self.name);
         RequestError::new(Code::DiskFull, message)
     }

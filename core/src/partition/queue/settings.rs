@@ -56,7 +56,7 @@ impl StoredSettings {
     /// The lease for a delivery. Redis's consumers name the longest lease, because Redis has none.
     #[inline]
     pub(in crate::partition) fn lease_ms_for(&self, cx: &Context, op: &Operation, named_ms: Option<u64>) -> u64 {
-        let is_overruled = op.is_for_streams && self.toml.queue.get(QueueSetting::RedisLease) == Some(1);
+        let is_overruled = op.has_stream_rules && self.toml.queue.get(QueueSetting::RedisLease) == Some(1);
         self.lease_ms(cx, named_ms.filter(|_| !is_overruled))
     }
 

@@ -43,8 +43,8 @@ impl Queue {
         {
             match self.ledger.defer(cx, &[BacklogEntry { offset: damaged.start.0, due_ms: 0, key: 0 }]) {
                 JournalAppend::At(_) => {}
-                JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
-                JournalAppend::Full => return Err(self.no_room()),
+                JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
+                JournalAppend::Full => return Err(self.no_space()),
             }
         }
         if let Some(&last) = offsets.last().filter(|last| **last >= self.leases().next()) {
@@ -57,8 +57,8 @@ impl Queue {
         }
         let at = match self.ledger.cancel(cx, topic, &offsets) {
             JournalAppend::At(at) => at,
-            JournalAppend::Later => return Ok(self.ledger.wait_for_room(cx)),
-            JournalAppend::Full => return Err(self.no_room()),
+            JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
+            JournalAppend::Full => return Err(self.no_space()),
         };
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
@@ -109,8 +109,8 @@ impl Queue {
                 self.advance(cx, topic);
                 Ok(HandlerOutcome::Pending)
             }
-            JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
-            JournalAppend::Full => Err(self.no_room_for("the new time", CONSEQUENCE)),
+            JournalAppend::Later => Ok(self.ledger.wait_for_space(cx)),
+            JournalAppend::Full => Err(self.no_space_for("the new time", CONSEQUENCE)),
         }
     }
 
@@ -141,8 +141,8 @@ impl Queue {
                 self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
                 Ok(HandlerOutcome::Pending)
             }
-            JournalAppend::Later => Ok(self.ledger.wait_for_room(cx)),
-            JournalAppend::Full => Err(self.no_room()),
+            JournalAppend::Later => Ok(self.ledger.wait_for_space(cx)),
+            JournalAppend::Full => Err(self.no_space()),
         }
     }
 
@@ -191,7 +191,7 @@ impl Queue {
         self.look_ahead.drop_requirement();
         self.look_ahead.check_no_damage_blocks(topic, self.leases(), &self.name)?;
         cx.memory.check(MemoryCategory::State)?;
-        Err(self.no_room())
+        Err(self.no_space())
     }
 }
 

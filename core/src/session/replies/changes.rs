@@ -78,11 +78,11 @@ impl Replies {
     /// Looks at an output that is not for a script. Returns true if it is the answer of the copies, and so is used up.
     #[inline]
     pub(in crate::session) fn ends_change(&mut self, number: u64, codec: &dyn Codec, output: &Output) -> bool {
-        !self.changes.is_empty() && self.note_output(number, codec, output)
+        !self.changes.is_empty() && self.track_output(number, codec, output)
     }
 
     #[cold]
-    fn note_output(&mut self, number: u64, codec: &dyn Codec, output: &Output) -> bool {
+    fn track_output(&mut self, number: u64, codec: &dyn Codec, output: &Output) -> bool {
         let is_from_copies = self.changes.waiting.contains_key(&number);
         match output {
             Output::Release if is_from_copies => drop(self.changes.remove(number)),

@@ -197,7 +197,7 @@ impl Exchange {
         {
             self.drops_response.set(redirection == Redirection::NoResponse);
             if let Redirection::Code(code) = redirection {
-                return Err(Failure::new(code, error.sentence.clone()));
+                return Err(Failure::new(code, error.message.clone()));
             }
         }
         checked(result, of_error)

@@ -123,7 +123,7 @@ impl Failure {
             Code::Corrupt => CORRUPT_MESSAGE,
             _ => POLICY_VIOLATION,
         };
-        Failure::new(code, error.sentence)
+        Failure::new(code, error.message)
     }
 
     /// For a request about a group.
@@ -138,7 +138,7 @@ impl Failure {
             Code::Corrupt => UNKNOWN_SERVER_ERROR,
             _ => COORDINATOR_NOT_AVAILABLE,
         };
-        Failure::new(code, error.sentence)
+        Failure::new(code, error.message)
     }
 
     /// For a request about a transactional id.
@@ -150,7 +150,7 @@ impl Failure {
             // Also for damage, which can be healed: a producer that gives up never learns how its transaction ended.
             _ => COORDINATOR_NOT_AVAILABLE,
         };
-        Failure::new(code, error.sentence)
+        Failure::new(code, error.message)
     }
 
     /// For an error about a topic, in the response of a coordinator.
@@ -164,8 +164,8 @@ impl Failure {
         if self.code == old { Failure { code: new, ..self } } else { self }
     }
 
-    pub(super) fn of(refusal: KafkaError) -> Failure {
-        let (code, message) = match refusal {
+    pub(super) fn of(error: KafkaError) -> Failure {
+        let (code, message) = match error {
             KafkaError::NoUsers => (SECURITY_DISABLED, "this broker has no users; start it with --users"),
             KafkaError::OutOfOrder => (OUT_OF_ORDER_SEQUENCE_NUMBER, "an earlier batch of this producer is missing"),
             // librdkafka then aborts and gets a new epoch. After OUT_OF_ORDER_SEQUENCE_NUMBER it would give up.
@@ -237,7 +237,7 @@ impl Failure {
     }
 
     pub(super) fn of_config(reason: String) -> Failure {
-        Failure::new(INVALID_CONFIG, RequestError::invalid_config(reason).sentence)
+        Failure::new(INVALID_CONFIG, RequestError::invalid_config(reason).message)
     }
 }
 
@@ -248,8 +248,8 @@ pub(super) fn checked(
 ) -> KafkaResult<Reply> {
     result.map_err(|error| match error.for_kafka() {
         None => of_error(error),
-        Some(kind) if error.sentence.is_empty() => Failure::of(kind),
-        Some(kind) => Failure::new(Failure::of(kind).code, error.sentence),
+        Some(kind) if error.message.is_empty() => Failure::of(kind),
+        Some(kind) => Failure::new(Failure::of(kind).code, error.message),
     })
 }
 

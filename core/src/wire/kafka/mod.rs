@@ -63,7 +63,7 @@ use requests::{API_VERSIONS, APIS, PRODUCE};
 /// The most bytes of a Produce, as in Kafka, and of any other request. They also count as the memory of their client (P13).
 const PRODUCE_BYTES_MAX: usize = 100 << 20;
 const OTHER_BYTES_MAX: usize = 8 << 20;
-const CLIENT_ID_CHARS_SHOWN: usize = 100;
+const CLIENT_ID_CHARS_RENDERED: usize = 100;
 
 message::request! {
     struct RequestHeader {
@@ -192,7 +192,7 @@ impl KafkaCodec {
             self.unserved = Some(Box::new(UnservedRequest {
                 name: request_names::of(key),
                 version,
-                client: client_id.chars().take(CLIENT_ID_CHARS_SHOWN).collect(),
+                client: client_id.chars().take(CLIENT_ID_CHARS_RENDERED).collect(),
                 served: api.map(|api| (*api.versions.start(), *api.versions.end())),
             }));
             return None;

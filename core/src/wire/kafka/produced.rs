@@ -55,7 +55,7 @@ pub(super) struct ProducedBatch<'a> {
 pub(super) struct CheckedBatch {
     pub(super) batch: Batch,
     /// For the first record whose time is out of bounds. It may have been within them when it was first sent.
-    pub(super) refusal_if_new: Option<RequestError>,
+    pub(super) error_if_new: Option<RequestError>,
 }
 
 #[cold]
@@ -178,12 +178,12 @@ impl<'a> ProducedBatch<'a> {
         })?;
         let held_bytes = held_bytes + unpacked.bytes.capacity();
         if may_keep && unpacked.is_portable {
-            let RecordScan { mut head, due, refusal_if_new, is_portable, .. } =
+            let RecordScan { mut head, due, error_if_new, is_portable, .. } =
                 self.scan(runner, held_bytes, &unpacked.bytes, None).await?;
             if is_portable {
                 drop(unpacked);
                 self.seal(&mut head, records);
-                return Ok(CheckedBatch { batch: Batch::of_records(&head, records, due), refusal_if_new });
+                return Ok(CheckedBatch { batch: Batch::of_records(&head, records, due), error_if_new });
             }
         }
         if self.is_transactional() {
@@ -209,7 +209,7 @@ impl<'a> ProducedBatch<'a> {
         held_bytes: usize,
         records: &[u8],
     ) -> KafkaResult<CheckedBatch> {
-        let RecordScan { mut head, due, refusal_if_new, is_portable, .. } =
+        let RecordScan { mut head, due, error_if_new, is_portable, .. } =
             self.scan(runner, held_bytes, records, None).await?;
         let batch = if is_portable {
             head.compression = Compression::None;
@@ -219,7 +219,7 @@ impl<'a> ProducedBatch<'a> {
             let (head, rewritten) = self.rewrite(runner, held_bytes, records).await?;
             Batch::of_records(&head, &rewritten, due)
         };
-        Ok(CheckedBatch { batch, refusal_if_new })
+        Ok(CheckedBatch { batch, error_if_new })
     }
 
     /// Encodes valid records again, so that every consumer reads from them what the broker does.
@@ -260,9 +260,8 @@ impl<'a> ProducedBatch<'a> {
         // Without headers a message takes at most 15 bytes more than its record, and the producer takes 12.
         let count = (self.count as usize).min(records.len() / RECORD_BYTES_MIN);
         let mut messages = Vec::with_capacity((records.len() + 16 * (count + 1)).min(self.bytes_max));
-        let RecordScan { due, refusal_if_new, .. } =
-            self.scan(runner, held_bytes, records, Some(&mut messages)).await?;
-        Ok(CheckedBatch { batch: Batch::of_messages(self.count, messages, due), refusal_if_new })
+        let RecordScan { due, error_if_new, .. } = self.scan(runner, held_bytes, records, Some(&mut messages)).await?;
+        Ok(CheckedBatch { batch: Batch::of_messages(self.count, messages, due), error_if_new })
     }
 
     /// Checks all records, with pauses (P13), and appends them to `messages` if that is given.
@@ -274,7 +273,7 @@ impl<'a> ProducedBatch<'a> {
         mut messages: Option<&mut Vec<u8>>,
     ) -> KafkaResult<RecordScan<'r>> {
         let mut scan =
-            RecordScan { rest: records, head: self.head, due: Due::default(), refusal_if_new: None, is_portable: true };
+            RecordScan { rest: records, head: self.head, due: Due::default(), error_if_new: None, is_portable: true };
         scan.head.unpacked_bytes = records.len() as u32;
         while scan.head.count < self.count {
             let before = scan.head.plain_bytes;
@@ -287,14 +286,14 @@ impl<'a> ProducedBatch<'a> {
         }
         // However well it compresses: no topic could take it as a plain message, so it could not be imported again.
         if scan.head.largest_bytes > PAYLOAD_BYTES_CEILING {
-            let sentence = "a record has more than 16 MiB; nothing of its batch was stored; split the record";
-            return Err(Failure::new(MESSAGE_TOO_LARGE, sentence));
+            let message = "a record has more than 16 MiB; nothing of its batch was stored; split the record";
+            return Err(Failure::new(MESSAGE_TOO_LARGE, message));
         }
         if scan.rest.is_empty() { Ok(scan) } else { Err(invalid("the number of records is wrong")) }
     }
 
     fn scan_step(&self, scan: &mut RecordScan<'_>, now_ms: i64, mut messages: Option<&mut Vec<u8>>) -> KafkaResult<()> {
-        let RecordScan { rest, head, due, refusal_if_new, is_portable } = scan;
+        let RecordScan { rest, head, due, error_if_new, is_portable } = scan;
         let rules = &self.rules.records;
         let allowed_times = allowed_times(rules, now_ms);
         let record_bytes_max = rules.decompressed_bytes_max.filter(|_| head.compression != Compression::None);
@@ -321,7 +320,7 @@ impl<'a> ProducedBatch<'a> {
             }
             let sent_ms = head.sent_ms(&record);
             if let Some(time_ms) = sent_ms.filter(|time_ms| !allowed_times.contains(time_ms)) {
-                refusal_if_new.get_or_insert_with(|| invalid_timestamp(index, time_ms));
+                error_if_new.get_or_insert_with(|| invalid_timestamp(index, time_ms));
             }
             if let Some(messages) = &mut messages {
                 message::put_record(messages, &record, producer.take(), sent_ms);
@@ -375,7 +374,7 @@ struct RecordScan<'a> {
     rest: &'a [u8],
     head: BatchHead,
     due: Due,
-    refusal_if_new: Option<RequestError>,
+    error_if_new: Option<RequestError>,
     /// Consumers would read the same from these records as the broker does.
     is_portable: bool,
 }

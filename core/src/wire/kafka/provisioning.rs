@@ -136,5 +136,5 @@ fn failure_of(error: RequestError) -> Failure {
         Code::TooLarge => POLICY_VIOLATION,
         _ => KAFKA_STORAGE_ERROR,
     };
-    Failure::new(code, error.sentence)
+    Failure::new(code, error.message)
 }

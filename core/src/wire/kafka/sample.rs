@@ -46,7 +46,7 @@ impl Sampler {
         if is_in_version {
             *field = T::sample(self);
         } else if let Some(default) = field.scalar() {
-            self.note(&default);
+            self.write_value(&default);
         }
         self.leave();
     }
@@ -69,7 +69,7 @@ impl Sampler {
     }
 
     #[inline(never)]
-    fn note(&mut self, text: &str) {
+    fn write_value(&mut self, text: &str) {
         self.values.push((self.path.clone(), text.into()));
     }
 
@@ -83,7 +83,7 @@ impl Sampler {
     fn length(&mut self) -> usize {
         let length = if self.seed == 0 { 2 } else { self.random() as usize % 3 };
         if length == 0 {
-            self.note("[]");
+            self.write_value("[]");
         }
         length
     }
@@ -92,7 +92,7 @@ impl Sampler {
     fn text(&mut self, prefix: &str) -> &'static str {
         let repeats = if self.seed == 0 { 1 } else { self.random() as usize % 7 };
         let text = format!("{:x}", self.random()).repeat(repeats);
-        self.note(&format!("{prefix}{text:?}"));
+        self.write_value(&format!("{prefix}{text:?}"));
         text.leak()
     }
 }
@@ -103,7 +103,7 @@ macro_rules! sample_scalars {
             fn sample(sampler: &mut Sampler) -> Self {
                 let from_random: fn(u128) -> Self = $from_random;
                 let value = from_random(sampler.random());
-                sampler.note(&value.to_string());
+                sampler.write_value(&value.to_string());
                 value
             }
 
@@ -125,7 +125,7 @@ sample_scalars! {
 
 impl Sample for Float64 {
     fn sample(sampler: &mut Sampler) -> Self {
-        sampler.note("1.5");
+        sampler.write_value("1.5");
         Float64(0x3ff8 << 48)
     }
 }
@@ -133,7 +133,7 @@ impl Sample for Float64 {
 impl Sample for u128 {
     fn sample(sampler: &mut Sampler) -> Self {
         let hex = format!("{:032x}", sampler.random());
-        sampler.note(&[&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-"));
+        sampler.write_value(&[&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-"));
         sampler.random()
     }
 }
@@ -185,7 +185,7 @@ impl Sample for InPlace<'_> {
 impl<T: Sample> Sample for Option<T> {
     fn sample(sampler: &mut Sampler) -> Self {
         if sampler.seed != 0 && sampler.random() >> 126 == 0 {
-            sampler.note("None");
+            sampler.write_value("None");
             return None;
         }
         Some(T::sample(sampler))

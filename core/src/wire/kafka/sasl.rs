@@ -29,7 +29,7 @@ pub(super) async fn step(exchange: &Exchange, token: &[u8]) -> Option<KafkaResul
             exchange.client.call(command::RejectSignIn { user, reason }).await.err()?
         }
     };
-    (error.is(Code::Denied)).then(|| Err(Failure::new(SASL_AUTHENTICATION_FAILED, error.sentence)))
+    (error.is(Code::Denied)).then(|| Err(Failure::new(SASL_AUTHENTICATION_FAILED, error.message)))
 }
 
 enum SignInError {

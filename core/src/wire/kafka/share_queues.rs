@@ -282,10 +282,10 @@ pub(super) fn of_queue(error: RequestError) -> Failure {
         Code::Denied => TOPIC_AUTHORIZATION_FAILED,
         Code::BadName => INVALID_TOPIC,
         Code::WrongKind => {
-            let message = format!("{}; give the share group another name", error.sentence);
+            let message = format!("{}; give the share group another name", error.message);
             return Failure::new(GROUP_ID_NOT_FOUND, message);
         }
         _ => return Failure::of_group(error),
     };
-    Failure::new(code, error.sentence)
+    Failure::new(code, error.message)
 }

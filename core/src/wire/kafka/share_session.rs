@@ -144,7 +144,7 @@ pub(super) fn failures_in(view: SessionView) -> impl Iterator<Item = (TopicIdPar
 
 fn of_acknowledgement(error: RequestError) -> Failure {
     match error.code() {
-        Code::NotReserved | Code::NoGroup | Code::WrongKind => Failure::new(INVALID_RECORD_STATE, error.sentence),
+        Code::NotReserved | Code::NoGroup | Code::WrongKind => Failure::new(INVALID_RECORD_STATE, error.message),
         _ => Failure::of_topic(error).replacing(NOT_ENOUGH_REPLICAS_AFTER_APPEND, KAFKA_STORAGE_ERROR),
     }
 }

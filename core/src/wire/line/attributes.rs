@@ -85,8 +85,8 @@ impl ParsedAttributes {
         if (value_bytes == 0 || !self.nulls.value) && self.nulls.headers.iter().all(is_empty) {
             return Ok(());
         }
-        let sentence = "only an empty value, and headers with an empty value, can be null; headers count from 0; nothing was stored";
-        Err(RequestError::new(ErrorKind::BadNulls, sentence))
+        let message = "only an empty value, and headers with an empty value, can be null; headers count from 0; nothing was stored";
+        Err(RequestError::new(ErrorKind::BadNulls, message))
     }
 }
 
@@ -106,17 +106,17 @@ fn parse_nulls(list: &[u8]) -> Option<Nulls> {
 /// Fails if a frame can't hold the header.
 pub(in crate::wire) fn add_header(to: &mut Attributes, name: Vec<u8>, value: Vec<u8>) -> Result<(), RequestError> {
     if name.len() > usize::from(u16::MAX) {
-        let sentence = format!("a header's name has at most {} bytes, not {}", u16::MAX, name.len());
-        return Err(RequestError::new(ErrorKind::BadHeaderName, sentence));
+        let message = format!("a header's name has at most {} bytes, not {}", u16::MAX, name.len());
+        return Err(RequestError::new(ErrorKind::BadHeaderName, message));
     }
     if to.headers.len() == HEADERS_MAX {
-        let sentence = format!("a message may have at most {HEADERS_MAX} headers; nothing was stored");
-        return Err(RequestError::new(ErrorKind::BadHeader, sentence));
+        let message = format!("a message may have at most {HEADERS_MAX} headers; nothing was stored");
+        return Err(RequestError::new(ErrorKind::BadHeader, message));
     }
     if let Err(expected) = Due::default().add(&name, &value) {
-        let sentence =
+        let message =
             format!("{} in the header {} is not {expected}; nothing was stored", quoted(&value), quoted(&name));
-        return Err(RequestError::new(ErrorKind::BadHeader, sentence));
+        return Err(RequestError::new(ErrorKind::BadHeader, message));
     }
     to.headers.push((name, value));
     Ok(())

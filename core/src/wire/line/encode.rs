@@ -498,7 +498,7 @@ pub(crate) fn error(out: &mut Vec<u8>, error: &RequestError, with_cause: bool) {
         }
     }
     out.push(b' ');
-    out.extend(one_line(&error.sentence));
+    out.extend(one_line(&error.message));
     out.push(b'\n');
 }
 

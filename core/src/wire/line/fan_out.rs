@@ -93,9 +93,9 @@ impl FanOut {
         };
         if let Some((index, mut error)) = failure.filter(|_| !only_asks || first.is_none()) {
             if first.is_some() {
-                error.sentence = format!(
+                error.message = format!(
                     "partition {index}: {}; other partitions have done it, so repeat the request",
-                    error.sentence
+                    error.message
                 );
             }
             return Err(error);
@@ -186,8 +186,8 @@ fn offset_of(reply: &Reply) -> Option<u64> {
 fn encode_with_offsets(out: &mut Vec<u8>, reply: &Reply, offsets: &[Option<u64>]) {
     encode_reply(out, reply);
     if offset_of(reply).is_some() {
-        let shown = offsets.iter().map(|offset| offset.map_or_else(|| "-".into(), |offset| offset.to_string()));
-        encode::add_field(out, "offsets", shown);
+        let rendered = offsets.iter().map(|offset| offset.map_or_else(|| "-".into(), |offset| offset.to_string()));
+        encode::add_field(out, "offsets", rendered);
     }
 }
 

@@ -43,12 +43,12 @@ fn query(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
     };
     let mut search: Option<JobFilter> = None;
     while let Some(word) = words.next() {
-        let wanted = search.get_or_insert_default();
+        let requested = search.get_or_insert_default();
         match word.strip_prefix(b"key=") {
-            Some(key) if wanted.key.is_none() => wanted.key = Some(words.decoded(word, key)?),
-            None if word.starts_with(b"id=") && wanted.ids.is_empty() => {
-                wanted.ids = ids(&words, word)?;
-                wanted.id_text = words.id_with_text(word)?.text;
+            Some(key) if requested.key.is_none() => requested.key = Some(words.decoded(word, key)?),
+            None if word.starts_with(b"id=") && requested.ids.is_empty() => {
+                requested.ids = ids(&words, word)?;
+                requested.id_text = words.id_with_text(word)?.text;
             }
             _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
         }

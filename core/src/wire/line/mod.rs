@@ -292,9 +292,9 @@ impl LineCodec {
                     let begin = head_length - payload.len();
                     // More likely the payload was forgotten.
                     if length == begin {
-                        let sentence =
+                        let message =
                             "the payload is missing; nothing was stored; PUBN with 0 bytes publishes an empty one";
-                        return Err(RequestError::new(Code::Empty, sentence));
+                        return Err(RequestError::new(Code::Empty, message));
                     }
                     publish::check_size(&Attributes::default(), length - begin, &self.limits)?;
                     Ok((topic, level, begin))
@@ -367,7 +367,7 @@ impl LineCodec {
         Some(match read(verb, rest, self.default_level) {
             Ok(request) => Next::Request(request),
             Err(error) if verb.is_empty() || has_verb(verb) => Next::Refused(error),
-            Err(error) => Next::Refused(RequestError::new(ErrorKind::UnknownVerb, error.sentence)),
+            Err(error) => Next::Refused(RequestError::new(ErrorKind::UnknownVerb, error.message)),
         })
     }
 

@@ -215,7 +215,7 @@ fn batch(
         }
         let bytes = rest.sized().ok_or_else(cut_off)?;
         (described.check_nulls(bytes).and_then(|()| check_size(&described.attributes, bytes, limits)))
-            .map_err(|error| RequestError::new(error.kind, format!("message {at} of the batch: {}", error.sentence)))?;
+            .map_err(|error| RequestError::new(error.kind, format!("message {at} of the batch: {}", error.message)))?;
         // The id belongs to the whole batch. It is stored with the first message.
         let head = described.attributes.head(id.filter(|_| at == 1));
         let id_text = described.id_text.as_deref().or(id_text.filter(|_| at == 1));

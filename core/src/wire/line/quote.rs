@@ -5,14 +5,14 @@ use alloc::string::String;
 
 /// Quotes a client's word in an error message. Control characters are escaped, and what is long then is cut.
 pub(in crate::wire) fn quoted(word: &[u8]) -> String {
-    const SHOWN_CHARS_MAX: usize = 40;
-    let mut shown = String::new();
+    const RENDERED_CHARS_MAX: usize = 40;
+    let mut rendered = String::new();
     for byte in word {
         let escaped = byte.escape_ascii();
-        if shown.len() + escaped.len() > SHOWN_CHARS_MAX {
-            return format!("'{shown}…'");
+        if rendered.len() + escaped.len() > RENDERED_CHARS_MAX {
+            return format!("'{rendered}…'");
         }
-        shown.extend(escaped.map(char::from));
+        rendered.extend(escaped.map(char::from));
     }
-    format!("'{shown}'")
+    format!("'{rendered}'")
 }

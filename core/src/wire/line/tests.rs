@@ -60,7 +60,7 @@ fn request_of(line: &str) -> Request {
 }
 
 /// Decodes bytes that must give exactly one error. A PING after them must work.
-fn refusal_of(bytes: &[u8]) -> RequestError {
+fn error_of(bytes: &[u8]) -> RequestError {
     let mut stream = bytes.to_vec();
     stream.extend_from_slice(b"PING\n");
     match decode_whole(&stream).as_slice() {
@@ -614,19 +614,19 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("DELETE @t g h\n", BadRequest, "'h' is one word too many"),
         ("DELETE @t %FF\n", BadName, "can't be a group"),
     ];
-    for (line, code, sentence) in cases {
-        let error = refusal_of(line.as_bytes());
+    for (line, code, message) in cases {
+        let error = error_of(line.as_bytes());
         assert_eq!(error.code(), *code, "{line:?}: {error}");
-        assert!(error.sentence.contains(sentence), "{line:?}: {error}");
-        assert!(!error.sentence.contains(|c: char| c.is_control()), "{line:?}: {error:?}");
+        assert!(error.message.contains(message), "{line:?}: {error}");
+        assert!(!error.message.contains(|c: char| c.is_control()), "{line:?}: {error:?}");
     }
-    assert_eq!(refusal_of(b"PUB @\xff DURABLE x\n").code(), BadName);
-    assert_eq!(refusal_of(b"FETCH \xff 1 1\n").code(), BadName);
+    assert_eq!(error_of(b"PUB @\xff DURABLE x\n").code(), BadName);
+    assert_eq!(error_of(b"FETCH \xff 1 1\n").code(), BadName);
 }
 
 #[test]
 fn where_the_framing_is_lost_nothing_more_is_believed() {
-    for (stream, sentence) in [
+    for (stream, message) in [
         ("PUBN\nPING\n", "it does not say how many bytes follow"),
         ("PUBN DURABLE\nPING\n", "it does not say how many bytes follow"),
         ("PUBN 5\nhello\nPING\n", "it does not say how many bytes follow"),
@@ -644,7 +644,7 @@ fn where_the_framing_is_lost_nothing_more_is_believed() {
         match decode_whole(stream.as_bytes()).as_slice() {
             [Next::Broken(error)] => {
                 assert_eq!(error.code(), Code::BadRequest, "{stream:?}");
-                assert!(error.sentence.contains(sentence), "{stream:?}: {error}");
+                assert!(error.message.contains(message), "{stream:?}: {error}");
             }
             other => panic!("{stream:?}: {other:?}"),
         }
@@ -708,7 +708,7 @@ fn a_line_of_exactly_the_limit_is_read_and_one_byte_more_is_not() {
         (limit, "\r\n", Code::LineTooLong),
     ] {
         let line = format!("{}{newline}", "x".repeat(length));
-        assert_eq!(refusal_of(line.as_bytes()).code(), code, "{length}");
+        assert_eq!(error_of(line.as_bytes()).code(), code, "{length}");
         let found = decode(LIMIT, line.as_bytes().chunks(1));
         assert!(matches!(found.as_slice(), [Next::Refused(error)] if error.code() == code), "{found:?}");
     }
@@ -820,7 +820,7 @@ fn headers_are_counted() {
     let expected = publish_with(None, Level::Durable, attributes(None, None, &headers), None, b"x");
     assert_eq!(publish_with_headers(HEADERS_MAX), [Next::Request(expected)]);
     let refused = publish_with_headers(HEADERS_MAX + 1);
-    assert!(matches!(refused.as_slice(), [Next::Refused(e)] if e.sentence.contains("at most 1000 headers")));
+    assert!(matches!(refused.as_slice(), [Next::Refused(e)] if e.message.contains("at most 1000 headers")));
 }
 
 #[test]
@@ -1030,8 +1030,8 @@ fn messages_and_gaps_are_written_in_their_order() {
     assert_eq!(out.escape_ascii().to_string(), "GAP 0 3\\nMSG 4 x\\nMSG 5 x\\nGAP 6 9\\nEND 2\\n");
     out.clear();
     encode_reply(&mut out, &Reply::Messages { messages, meta: true });
-    let shown = out.escape_ascii().to_string();
-    assert!(shown.contains("MSGX 4 1 time=0 deliveries=2\\nx\\nMSGX 5 1 time=0 deliveries=1\\nx\\n"), "{shown}");
+    let rendered = out.escape_ascii().to_string();
+    assert!(rendered.contains("MSGX 4 1 time=0 deliveries=2\\nx\\nMSGX 5 1 time=0 deliveries=1\\nx\\n"), "{rendered}");
 }
 
 #[test]

@@ -131,8 +131,8 @@ static PUBLISHES: [(Verb, ReadPublish); 2] = [
 /// Answers as Redis does, because some clients look at the text.
 fn unknown(name: &[u8], strings: Strings<'_>) -> ParsedCommand {
     let arguments: String = strings.take(3).map(|string| format!("{} ", quoted(string))).collect();
-    let sentence = format!("unknown command {}, with args beginning with: {arguments}", quoted(name));
-    answer(|out| out.error("ERR", sentence.trim_end()))
+    let message = format!("unknown command {}, with args beginning with: {arguments}", quoted(name));
+    answer(|out| out.error("ERR", message.trim_end()))
 }
 
 /// Reads the commands of one connection.
@@ -273,8 +273,8 @@ impl Commands {
         match published {
             Some(published) => published.ok().map(|publish| Next::InForm(publish, Form::Nothing)),
             None => {
-                let sentence = "QUIET can stand before PUB and PUBB; nothing was done";
-                Some(Next::Refused(RequestError::new(Code::BadRequest, sentence)))
+                let message = "QUIET can stand before PUB and PUBB; nothing was done";
+                Some(Next::Refused(RequestError::new(Code::BadRequest, message)))
             }
         }
     }
@@ -324,8 +324,8 @@ impl Commands {
             } else if option.eq_ignore_ascii_case(b"SETNAME") {
                 self.set_name(strings.next().unwrap_or_default())?;
             } else {
-                let sentence = format!("{} is not AUTH or SETNAME", quoted(option));
-                return Err(RequestError::new(Code::BadRequest, sentence));
+                let message = format!("{} is not AUTH or SETNAME", quoted(option));
+                return Err(RequestError::new(Code::BadRequest, message));
             }
         }
         (self.dialect.version, self.dialect.greets) = (version, request.is_some());
@@ -347,16 +347,16 @@ impl Commands {
             // What the client library is called. Nobody asks for it.
             b"SETINFO" => answer(|out| out.simple("OK")),
             _ => {
-                let sentence = format!("unknown subcommand {}", quoted(subcommand));
-                answer(|out| out.error("ERR", &sentence))
+                let message = format!("unknown subcommand {}", quoted(subcommand));
+                answer(|out| out.error("ERR", &message))
             }
         })
     }
 
     fn set_name(&mut self, name: &[u8]) -> Result<(), RequestError> {
         if name.len() > NAME_BYTES_MAX {
-            let sentence = format!("the name of a client has at most {NAME_BYTES_MAX} bytes");
-            return Err(RequestError::new(Code::BadName, sentence));
+            let message = format!("the name of a client has at most {NAME_BYTES_MAX} bytes");
+            return Err(RequestError::new(Code::BadName, message));
         }
         self.name = name.into();
         Ok(())
@@ -384,7 +384,7 @@ fn request(
     if let Some(query) = line::read_job_query(name, &line) {
         return Ok(ParsedCommand::Script(query?.script(move |out, result| match result {
             Ok(reply) => dialect.encode(out, &reply),
-            Err(error) => out.refusal(&error),
+            Err(error) => out.request_error(&error),
         })));
     }
     match line::read_failed(name, &line, limits) {
@@ -397,11 +397,11 @@ fn request(
                     out.integer(redriven.letter);
                     match redriven.stored {
                         Ok(offset) => out.integer(offset),
-                        Err(error) => out.refusal(&error),
+                        Err(error) => out.request_error(&error),
                     }
                 }
             }
-            Err(error) => out.refusal(&error),
+            Err(error) => out.request_error(&error),
         }))),
         None => Ok(ParsedCommand::Request(line::request(name, &line, dialect.default_level)?)),
     }
@@ -477,8 +477,8 @@ fn batch(line: &mut Vec<u8>, _: &Bytes, mut strings: Strings<'_>) -> Result<Body
     let with_attributes = count.saturating_mul(2);
     let of_messages = if strings.len() > with_attributes { with_attributes } else { count };
     let Some((messages, options)) = strings.split_at_checked(of_messages) else {
-        let sentence = format!("{count} messages are announced, and there are {}", strings.len());
-        return Err(RequestError::new(Code::BadRequest, sentence));
+        let message = format!("{count} messages are announced, and there are {}", strings.len());
+        return Err(RequestError::new(Code::BadRequest, message));
     };
     let mut body = Vec::with_capacity(messages.iter().map(|string| 4 + string.len()).sum());
     for string in messages {

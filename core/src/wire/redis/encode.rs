@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 pub(super) trait Write {
     fn head(&mut self, marker: u8, number: impl itoa::Integer);
     fn simple(&mut self, text: &str);
-    fn error(&mut self, code: &str, sentence: &str);
+    fn error(&mut self, code: &str, message: &str);
     fn bulk(&mut self, bytes: &[u8]);
 
     fn array(&mut self, length: u64) {
@@ -34,31 +34,31 @@ pub(super) trait Write {
     }
 
     /// The reply to a command that was refused.
-    fn refusal(&mut self, error: &RequestError) {
+    fn request_error(&mut self, error: &RequestError) {
         match error.kind {
-            ErrorKind::RedisErr => self.error("ERR", &error.sentence),
-            ErrorKind::RedisNoGroup => self.error("NOGROUP", &error.sentence),
+            ErrorKind::RedisErr => self.error("ERR", &error.message),
+            ErrorKind::RedisNoGroup => self.error("NOGROUP", &error.message),
             // Clients know these words of Redis, and connect again later.
             ErrorKind::Plain(Code::TooManyConnections) => {
-                self.error("ERR", &alloc::format!("max number of clients reached: {}", error.sentence));
+                self.error("ERR", &alloc::format!("max number of clients reached: {}", error.message));
             }
-            _ => self.error(error.code().as_str(), &error.sentence),
+            _ => self.error(error.code().as_str(), &error.message),
         }
     }
 
     /// The reply to a command for streams that is a single request, and was refused.
-    fn stream_refusal(&mut self, error: &RequestError, form: &StreamForm) {
+    fn stream_error(&mut self, error: &RequestError, form: &StreamForm) {
         match form {
             StreamForm::Number if matches!(error.code(), Code::NoGroup | Code::NoTopic) => self.integer(0),
             StreamForm::Executed(_) if !error.may_have_taken_effect() => self.aborted(error),
-            _ => self.refusal(error),
+            _ => self.request_error(error),
         }
     }
 
     /// The reply to an EXEC of which nothing was done.
     fn aborted(&mut self, error: &RequestError) {
-        let sentence = alloc::format!("Transaction discarded because of: {} {}", error.code().as_str(), error.sentence);
-        self.error("EXECABORT", &sentence);
+        let message = alloc::format!("Transaction discarded because of: {} {}", error.code().as_str(), error.message);
+        self.error("EXECABORT", &message);
     }
 }
 
@@ -75,11 +75,11 @@ impl Write for Vec<u8> {
         self.extend_from_slice(b"\r\n");
     }
 
-    fn error(&mut self, code: &str, sentence: &str) {
+    fn error(&mut self, code: &str, message: &str) {
         self.push(b'-');
         self.extend_from_slice(code.as_bytes());
         self.push(b' ');
-        self.extend(line::one_line(sentence));
+        self.extend(line::one_line(message));
         self.extend_from_slice(b"\r\n");
     }
 

@@ -44,8 +44,8 @@ pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes,
     let mut attributes = Attributes { key: key.map(|key| fields[key].1.into()), ..Attributes::default() };
     for (at, (name, content)) in fields.iter().copied().enumerate() {
         if name == FIELD {
-            let sentence = "a field 'redis-field' is not supported: it says which field is the value of the message";
-            return Err(RequestError::new(Code::BadRequest, sentence));
+            let message = "a field 'redis-field' is not supported: it says which field is the value of the message";
+            return Err(RequestError::new(Code::BadRequest, message));
         }
         match (at == value, Some(at) == key) {
             (false, false) => add_header(&mut attributes, name.into(), content.into())?,

@@ -15,7 +15,7 @@ pub(super) fn write(out: &mut Vec<u8>, response: &GroupsResponse, dialect: Diale
         GroupsResponse::End(count) => dialect.encode(out, &Reply::End(*count)),
         GroupsResponse::Reset(offsets) => out.integer(offsets.len() as u64),
         GroupsResponse::Deleted => out.simple("OK"),
-        GroupsResponse::Refused(error) => out.refusal(error),
+        GroupsResponse::Refused(error) => out.request_error(error),
     }
 }
 

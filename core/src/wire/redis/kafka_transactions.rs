@@ -13,7 +13,7 @@ pub(super) fn write(out: &mut Vec<u8>, response: &TransactionsResponse, dialect:
         TransactionsResponse::Transaction(view) => write_transaction(out, view, dialect),
         TransactionsResponse::End(count) => dialect.encode(out, &Reply::End(*count)),
         TransactionsResponse::Aborted { was_open } => out.integer(u64::from(*was_open)),
-        TransactionsResponse::Refused(error) => out.refusal(error),
+        TransactionsResponse::Refused(error) => out.request_error(error),
     }
 }
 

@@ -109,8 +109,8 @@ impl Codec for RedisCodec {
 
     fn encode_error(&self, out: &mut Vec<u8>, error: &RequestError, form: Option<&Form>) {
         match form {
-            None | Some(Form::Id) => out.refusal(error),
-            Some(Form::Stream(form)) => out.stream_refusal(error, form),
+            None | Some(Form::Id) => out.request_error(error),
+            Some(Form::Stream(form)) => out.stream_error(error, form),
             Some(Form::Nothing) => {}
         }
     }
@@ -256,11 +256,11 @@ impl RedisCodec {
 
     fn too_large(&self) -> RequestError {
         let RequestLimits { payload_bytes_max, batch_bytes_max, batch_messages_max, .. } = self.commands.limits;
-        let sentence = format!(
+        let message = format!(
             "the command is too large; a message may have {payload_bytes_max} bytes (--max-payload), and a batch \
              {batch_bytes_max} (--max-publish-batch) and {batch_messages_max} messages (--queue-messages)"
         );
-        RequestError::new(Code::TooLarge, sentence)
+        RequestError::new(Code::TooLarge, message)
     }
 }
 
@@ -294,13 +294,13 @@ fn begins_with(input: &Input, names: &[&str]) -> bool {
 }
 
 fn list_too_large() -> RequestError {
-    let sentence = format!(
+    let message = format!(
         "the command is too large; it may name {PENDING_CEILING} ids or keys in {LIST_BYTES_MAX} bytes; split it"
     );
-    RequestError::new(Code::TooLarge, sentence)
+    RequestError::new(Code::TooLarge, message)
 }
 
 fn unexpected(expected: &str, found: &[u8]) -> RequestError {
-    let sentence = format!("protocol error: expected {expected}, not {}; the connection is closed", quoted(found));
-    RequestError::new(Code::BadRequest, sentence)
+    let message = format!("protocol error: expected {expected}, not {}; the connection is closed", quoted(found));
+    RequestError::new(Code::BadRequest, message)
 }

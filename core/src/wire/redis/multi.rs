@@ -46,7 +46,7 @@ impl Multi {
     /// Takes the name of the next command. Errors have the words of Redis, because clients look at them.
     pub(super) fn step(&mut self, name: &[u8], mut arguments: Strings<'_>) -> MultiStep {
         let is = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
-        let error = |code, sentence: &str| MultiStep::Done(Ok(answer(|out| out.error(code, sentence))));
+        let error = |code, message: &str| MultiStep::Done(Ok(answer(|out| out.error(code, message))));
         let ok = || MultiStep::Done(Ok(answer(|out| out.simple("OK"))));
         let Some(verb) = ["multi", "exec", "discard"].into_iter().find(|verb| is(verb)) else {
             return if !self.is_open() {
@@ -58,21 +58,21 @@ impl Multi {
                 MultiStep::Queue
             } else {
                 self.fail();
-                let sentence = format!(
+                let message = format!(
                     "{} is not supported after MULTI: use XADD and XACK, or a pipeline without a transaction",
                     quoted(name)
                 );
-                MultiStep::Done(Err(RequestError::new(Code::BadRequest, sentence)))
+                MultiStep::Done(Err(RequestError::new(Code::BadRequest, message)))
             };
         };
         if arguments.next().is_some() {
-            let sentence = format!("wrong number of arguments for '{verb}' command");
+            let message = format!("wrong number of arguments for '{verb}' command");
             if verb == "exec" {
                 *self = Multi::Closed;
-                return error("EXECABORT", &format!("Transaction discarded because of: {sentence}"));
+                return error("EXECABORT", &format!("Transaction discarded because of: {message}"));
             }
             self.fail();
-            return error("ERR", &sentence);
+            return error("ERR", &message);
         }
         if verb == "multi" {
             if self.is_open() {
@@ -183,7 +183,7 @@ pub(super) fn transaction(
         let reply = match commit.await {
             Ok(reply) => reply,
             Err(error) => {
-                out.stream_refusal(&error, &form);
+                out.stream_error(&error, &form);
                 return Ok(());
             }
         };

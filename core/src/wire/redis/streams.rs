@@ -150,7 +150,7 @@ pub(super) fn script_in(
         let mut out = Vec::new();
         if let Err(error) = body(&RunningCommand { client, dialect, lease_ms }, &mut out).await {
             out.clear();
-            out.refusal(&error);
+            out.request_error(&error);
         }
         out
     }))

@@ -42,7 +42,7 @@ fn decode(bytes: &[u8]) -> Vec<Next> {
     decode_with(&mut RedisCodec::new(LIMITS, 7), [bytes])
 }
 
-fn shown(bytes: &[u8]) -> String {
+fn rendered(bytes: &[u8]) -> String {
     bytes.escape_ascii().to_string()
 }
 
@@ -88,8 +88,8 @@ fn a_command_means_what_the_line_means() {
         (words("QUIT"), b"QUIT\n"),
     ] {
         let expected = decode_with(&mut LineCodec::new(LIMITS), [line]);
-        assert!(matches!(expected[..], [Next::Request(_) | Next::InForm(..)]), "{}: {expected:?}", shown(line));
-        assert_eq!(decode(&command), expected, "{}", shown(&command));
+        assert!(matches!(expected[..], [Next::Request(_) | Next::InForm(..)]), "{}: {expected:?}", rendered(line));
+        assert_eq!(decode(&command), expected, "{}", rendered(&command));
     }
 }
 
@@ -119,7 +119,7 @@ fn what_concerns_the_connection_is_answered_as_redis_does() {
     ] {
         let answers = decode(&words(line));
         let [Next::Answered(reply)] = &answers[..] else { panic!("{line}: {answers:?}") };
-        assert_eq!(shown(reply), shown(expected.as_bytes()), "{line}");
+        assert_eq!(rendered(reply), rendered(expected.as_bytes()), "{line}");
     }
     let mut codec = RedisCodec::new(LIMITS, 7);
     let named = decode_with(&mut codec, [&words("CLIENT SETNAME me")[..], &words("CLIENT GETNAME")]);
@@ -159,7 +159,7 @@ fn errors_say_what_to_do() {
         let stream = [&command[..], &words("STATUS")].concat();
         let found = decode(&stream);
         let [Next::Refused(error), Next::Request(Request::Log { command: LogCommand::Status, .. })] = &found[..] else {
-            panic!("{}: {found:?}", shown(&command[..command.len().min(99)]))
+            panic!("{}: {found:?}", rendered(&command[..command.len().min(99)]))
         };
         assert!(error.to_string().starts_with(expected), "{error}");
     }
@@ -175,8 +175,8 @@ fn after_a_protocol_error_nothing_is_run() {
         (b"*11111111111111111111111111", "expected * and the number of strings"),
     ] {
         let found = decode(&[stream, &words("PING")].concat());
-        let [Next::Broken(error)] = &found[..] else { panic!("{}: {found:?}", shown(stream)) };
-        assert!(error.sentence.starts_with(&format!("protocol error: {expected}")), "{error}");
+        let [Next::Broken(error)] = &found[..] else { panic!("{}: {found:?}", rendered(stream)) };
+        assert!(error.message.starts_with(&format!("protocol error: {expected}")), "{error}");
     }
     assert_eq!(decode(b"*0\r\n*0\r\n"), []);
 }
@@ -348,6 +348,6 @@ fn an_error_begins_with_the_word_that_clients_expect() {
     ] {
         let mut out = Vec::new();
         RedisCodec::new(LIMITS, 1).encode_error(&mut out, error, None);
-        assert_eq!(shown(&out), shown(expected.as_bytes()));
+        assert_eq!(rendered(&out), rendered(expected.as_bytes()));
     }
 }

@@ -171,7 +171,7 @@ fn check(next: &Next) {
         }
         Next::InForm(_, Form::Id | Form::Stream(_)) => {}
         Next::Refused(error) | Next::RefusedTransaction(error) | Next::Broken(error) => {
-            assert!(!error.sentence.contains(char::is_control) && error.sentence.len() < 500, "{error}");
+            assert!(!error.message.contains(char::is_control) && error.message.len() < 500, "{error}");
         }
         Next::Answered(reply) => assert!(reply.ends_with(b"\r\n")),
         Next::Request(_) | Next::Script(_) | Next::NeedMore => {}

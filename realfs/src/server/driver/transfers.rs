@@ -151,7 +151,7 @@ impl Driver<'_> {
     pub(super) fn flush(&mut self) {
         // Before the replies, because `/readyz` looks at it when its PING is answered.
         self.connector.set_lacks_store(self.broker.lacks_store());
-        self.broker.note_scrape(self.connector.last_scrape_seconds());
+        self.broker.record_scrape(self.connector.last_scrape_seconds());
         let (begun_ns, mut sends, mut closes) = (self.told_ns, 0, 0);
         let hands_off = self.hands_off_bulk_work();
         for _ in 0..self.backend.to_flush.len() {

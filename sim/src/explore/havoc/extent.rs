@@ -45,7 +45,7 @@ impl DamageExtent {
         DamageExtent { stale, owed, first_new_message: history.messages.len(), ..DamageExtent::default() }
     }
 
-    pub(crate) fn note_end_of_process(&mut self, store: CopyId) {
+    pub(crate) fn record_end_of_process(&mut self, store: CopyId) {
         for file in std::mem::take(&mut self.not_in_store) {
             self.hits.entry(file).or_default().insert(store);
         }

@@ -67,10 +67,10 @@ impl World {
     }
 
     /// A start that does not know the past begins anew, as after a repair.
-    pub(super) fn note_lost_history(&mut self) {
+    pub(super) fn record_lost_history(&mut self) {
         if self.havoc.as_ref().is_some_and(|extent| !extent.knows_the_past()) {
             self.history.may_lose_epochs();
-            self.history.note_break();
+            self.history.record_break();
             self.members_may_rejoin();
             self.restart_followers(Excuse::LostHistory);
         }
@@ -81,11 +81,11 @@ impl World {
         let (files, primary) = ([layout::HISTORY, layout::HISTORY_SPARE], self.primary());
         let was_hit = files.map(|file| self.extent().places_hit(file).contains(&primary));
         let disk = self.disk();
-        let has_whole = files.iter().zip(was_hit).any(|(file, was_hit)| !was_hit && disk.read_file(file).is_some());
-        if has_whole || !files.iter().any(|file| disk.has_unreadable_sector(file)) {
+        let has_intact = files.iter().zip(was_hit).any(|(file, was_hit)| !was_hit && disk.read_file(file).is_some());
+        if has_intact || !files.iter().any(|file| disk.has_unreadable_sector(file)) {
             return;
         }
-        self.note(format_args!("the operator removes the history"));
+        self.add_step(format_args!("the operator removes the history"));
         for file in files {
             self.extent().hits.entry(file.into()).or_default().insert(primary);
             if self.disk().read_file(file).is_some() {
@@ -168,7 +168,7 @@ impl World {
                     "publishes" => format!("PUB @{topic} DURABLE {}\n", self.history.add_unanswered(log)),
                     _ => "SCRUB NOW\n".into(),
                 };
-                self.note(format_args!("the operator sends {}", request.trim_end()));
+                self.add_step(format_args!("the operator sends {}", request.trim_end()));
                 let connection = self.machine.connect();
                 self.machine.send(connection, &request);
             }
@@ -185,7 +185,7 @@ impl World {
     fn restart_as_it_is(&mut self) -> Flow {
         self.judge_halt_among_damage()?;
         let ended = self.machine.ended.take();
-        self.note(format_args!("a process starts; the last one: {ended:?}"));
+        self.add_step(format_args!("a process starts; the last one: {ended:?}"));
         self.look_for_stale_copies();
         self.clear_away_process();
         self.forget_process();
@@ -227,7 +227,7 @@ impl World {
     }
 
     fn go_on_after_healing(&mut self) -> Flow {
-        self.note_lost_history();
+        self.record_lost_history();
         // A message that is on one disk alone goes with the damage there.
         let history = &self.history;
         let lost =

@@ -34,7 +34,7 @@ impl World {
             self.run_until(5000, |world| world.machine.first().is_some())?;
             self.clear_away_process();
         }
-        let whole = self.whole_records(false);
+        let intact = self.intact_records(false);
         let copies = if self.dice.percent("repairs without copies", 25) { Vec::new() } else { self.other_places() };
         self.repair_with(&copies);
         self.restart_as_it_is()?;
@@ -63,7 +63,7 @@ impl World {
             for (_, record) in self.extent().owed.clone().into_iter().filter(|(of, _)| *of == log) {
                 let is_there =
                     image.messages.get(&record.offset).is_some_and(|it| it.value.as_bytes() == record.content);
-                if whole.contains(&record)
+                if intact.contains(&record)
                     && self.history.excuses.must_check("P20", excuse)
                     && !is_there
                     && self.is_still_owed(log, &record)
@@ -86,9 +86,9 @@ impl World {
     }
 
     pub(super) fn markers_may_be_lost(&mut self) {
-        self.history.note_break();
+        self.history.record_break();
         for log in 0..self.history.logs.len() {
-            self.history.note_damaged_segment(log);
+            self.history.record_damaged_segment(log);
         }
         self.history.may_lose_outcomes(|_, _| true);
     }
@@ -132,13 +132,13 @@ impl World {
             self.write_format_1(question.split_once(": ").expect("it names the file").0);
             repaired = self.machine.repair(primary, copies, u64::MAX);
         }
-        self.note(format_args!("a repair with {copies:?}: {repaired:?}"));
+        self.add_step(format_args!("a repair with {copies:?}: {repaired:?}"));
     }
 
     /// Only a person knows that a damaged number is not the format of a newer version. The repair says what to write.
     fn write_format_1(&mut self, path: &str) {
         const KEY: &[u8] = b"\nformat = ";
-        self.note(format_args!("the operator corrects the format in {path}"));
+        self.add_step(format_args!("the operator corrects the format in {path}"));
         self.machine.tamper(self.primary(), &|disk| {
             let file = disk.read_file(path).expect("the repair has read it");
             let at = KEY.len() + file.windows(KEY.len()).position(|it| it == KEY).expect("it names a format");

@@ -20,10 +20,10 @@ impl World {
             return;
         }
         self.markers_may_be_lost();
-        let mut whole = self.whole_records(false);
-        let in_commit_log = whole.iter().filter(|it| it.log == layout::COMMIT_LOG).cloned().collect();
+        let mut intact = self.intact_records(false);
+        let in_commit_log = intact.iter().filter(|it| it.log == layout::COMMIT_LOG).cloned().collect();
         let carried = self.extent().census.with_carried(in_commit_log);
-        whole.extend(carried.iter().cloned());
+        intact.extend(carried.iter().cloned());
         let disks: Vec<SimDisk> = self.machine.places().into_iter().map(|it| self.machine.content_of(it)).collect();
         let primary = self.machine.content_of(self.primary());
         let extent = self.havoc.as_mut().expect("a round has begun");
@@ -36,12 +36,12 @@ impl World {
             let last_base = disks.iter().flat_map(|disk| bases(known, disk)).max().unwrap_or(0);
             let owed = extent.owed.iter().filter(|(of, it)| *of == log && it.offset >= last_base);
             // A marker is owed to nobody, but its loss hides what follows it too.
-            let is_lost = |it: &&Record| it.log == folder && it.offset >= last_base && !whole.contains(*it);
+            let is_lost = |it: &&Record| it.log == folder && it.offset >= last_base && !intact.contains(*it);
             let first_lost = extent.destroyed.iter().find(is_lost).filter(|_| self.history.has_transactions(log));
             let first_lost = first_lost.map_or(u64::MAX, |it| it.offset);
             let tail: Vec<Record> = owed
                 .map(|(_, it)| it.clone())
-                .skip_while(|it| it.offset < first_lost && (whole.contains(it) || !extent.destroyed.contains(it)))
+                .skip_while(|it| it.offset < first_lost && (intact.contains(it) || !extent.destroyed.contains(it)))
                 .collect();
             let Some(hole) = tail.first().map(|it| it.offset.min(first_lost)) else { continue };
             let is_shown = carried.iter().any(|it| it.log == folder && it.offset > hole)

@@ -23,7 +23,7 @@ impl World {
         let place = if is_in_copy { copies[self.dice.below("copy", copies.len())] } else { self.primary() };
         let tree = self.machine.content_of(place).tree();
         let Some(path) = self.draw_path(place, &tree) else { return Ok(()) };
-        let before = self.whole_records(false);
+        let before = self.intact_records(false);
         if let Some(content) = &tree[&path] {
             self.damage_file(place, &path, content);
         } else {
@@ -32,13 +32,13 @@ impl World {
             self.history.damage.add(place, &path);
         }
         self.history.count("files damaged");
-        let mut gone = &before - &self.whole_records(false);
+        let mut gone = &before - &self.intact_records(false);
         for (file, content) in tree.iter().filter(|(file, _)| layout::is_in(file, &path)) {
             // A start writes this file anew when it fetches a missing commit log.
             let commit_log = layout::topic(layout::COMMIT_LOG);
             let is_derived = !is_in_copy && path == commit_log && *file == layout::log_toml(&commit_log);
             if let Some(content) = content.as_ref().filter(|_| !is_derived) {
-                gone.extend(self.note_hit(place, file, content));
+                gone.extend(self.record_hit(place, file, content));
             }
         }
         let extent = self.extent();
@@ -107,19 +107,19 @@ impl World {
     }
 
     /// Returns the records that are still whole, but only in a file that a damaged one is about to replace.
-    fn note_hit(&mut self, place: CopyId, file: &str, content: &[u8]) -> Vec<Record> {
+    fn record_hit(&mut self, place: CopyId, file: &str, content: &[u8]) -> Vec<Record> {
         let mut name = file.replace("~heal", "").replace(layout::TMP, "");
         for other in [layout::TOPICS_NEW, layout::TOPICS_OLD] {
             name = name.replace(other, layout::TOPICS);
         }
         if self.history.is_producers_file(&name) {
-            self.history.note_healed_producers();
+            self.history.record_healed_producers();
             // A store gets a new file up to a second later, and can't give it before.
             let store = self.machine.store_id();
             if self.plan.has_store && name == file && self.machine.content_of(store).read_file(file).is_none() {
                 self.extent().not_in_store.insert(name.clone());
                 if !self.machine.is_running() {
-                    self.extent().note_end_of_process(store);
+                    self.extent().record_end_of_process(store);
                 }
             }
         }
@@ -176,27 +176,27 @@ impl World {
     /// A copy that is behind can have the last whole copy of a record in its page cache alone.
     pub(super) fn lose_power_among_damage(&mut self) {
         let may_lose = self.extent().has_stale_copy() && !self.extent().hits.is_empty();
-        let before = if may_lose { self.whole_records(false) } else { BTreeSet::new() };
+        let before = if may_lose { self.intact_records(false) } else { BTreeSet::new() };
         self.crash(Hazard::PowerLoss);
-        let after = self.whole_records(true);
+        let after = self.intact_records(true);
         let extent = self.extent();
         extent.destroyed.extend(&extent.census.with_carried(before) - &extent.census.with_carried(after));
         self.give_up_what_looks_torn();
     }
 
     /// `with_kept`: also those in files that were put aside.
-    pub(super) fn whole_records(&mut self, with_kept: bool) -> BTreeSet<Record> {
+    pub(super) fn intact_records(&mut self, with_kept: bool) -> BTreeSet<Record> {
         self.havoc.as_mut().expect("a round has begun").census.everywhere(&self.machine, with_kept)
     }
 
     /// Only damage, retention and compaction may take the last whole copy of a message.
     pub(super) fn nothing_was_destroyed(&mut self) -> Flow {
-        let whole = self.whole_records(true);
-        let whole = self.extent().census.with_carried(whole);
+        let intact = self.intact_records(true);
+        let intact = self.extent().census.with_carried(intact);
         for (log, record) in self.extent().owed.clone() {
             let excuse = Excuse::DestroyedRecord.when(self.extent().destroyed.contains(&record));
             if self.history.excuses.must_check("P20", excuse)
-                && !whole.contains(&record)
+                && !intact.contains(&record)
                 && self.is_still_owed(log, &record)
             {
                 let Record { log, offset, .. } = record;

@@ -214,12 +214,12 @@ impl Journal {
     /// pile up in memory.
     pub(super) fn flush_or_wait(&mut self, cx: &mut Context, leases: &LeaseTable) -> Option<HandlerOutcome> {
         self.flush(cx, leases);
-        (self.is_behind() && self.log().has_space()).then(|| self.wait_for_room(cx))
+        (self.is_behind() && self.log().has_space()).then(|| self.wait_for_space(cx))
     }
 
-    pub(super) fn wait_for_room(&self, cx: &mut Context) -> HandlerOutcome {
+    pub(super) fn wait_for_space(&self, cx: &mut Context) -> HandlerOutcome {
         cx.pump_soon(self.log().key());
-        HandlerOutcome::wait([WakeCondition::Room(self.log().key())])
+        HandlerOutcome::wait([WakeCondition::FreeSpace(self.log().key())])
     }
 
     /// Writes a record that has not taken effect yet, unless others have to be written first.

@@ -116,8 +116,8 @@ impl Ledger {
     }
 
     /// The outcome of an operation whose record has got [`JournalAppend::Later`].
-    pub(super) fn wait_for_room(&self, cx: &mut Context) -> HandlerOutcome {
-        self.journal.wait_for_room(cx)
+    pub(super) fn wait_for_space(&self, cx: &mut Context) -> HandlerOutcome {
+        self.journal.wait_for_space(cx)
     }
 
     /// See [`Journal::write_page`].

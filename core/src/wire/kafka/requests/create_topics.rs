@@ -95,7 +95,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             && let Some((later, occurrence)) = unplanned.next()
         {
             exchange.next_entry().await;
-            plans.push_back(plan(exchange, later, occurrence, begins_early).await);
+            plans.push_back(check_topic(exchange, later, occurrence, begins_early).await);
         }
         let created = match plans.pop_front().expect("it was planned") {
             Ok(plan) => create(exchange, new, plan, dry_run).await,
@@ -149,7 +149,12 @@ struct CheckedTopic {
 }
 
 /// `begins`: its creation begins now, beside those of earlier entries.
-async fn plan(exchange: &Exchange, new: &NewTopic, occurrence: Occurrence, begins: bool) -> KafkaResult<CheckedTopic> {
+async fn check_topic(
+    exchange: &Exchange,
+    new: &NewTopic,
+    occurrence: Occurrence,
+    begins: bool,
+) -> KafkaResult<CheckedTopic> {
     occurrence.check("topic")?;
     exchange.authorize(Right::Manage, &new.name).await?;
     let escaped = new_topic(&new.name)?;

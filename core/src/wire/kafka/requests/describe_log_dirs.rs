@@ -56,21 +56,21 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         return Some(());
     }
     let wants_all = request.topics.is_none();
-    let mut wanted: OrderedMap<String, OrderedSet<i32>> = OrderedMap::new();
+    let mut requested: OrderedMap<String, OrderedSet<i32>> = OrderedMap::new();
     for topic in request.topics.unwrap_or_default() {
-        wanted.entry(topic.topic).or_default().extend(topic.partitions);
+        requested.entry(topic.topic).or_default().extend(topic.partitions);
     }
     let logs = exchange.command(command::Topics {}).await.ok()?;
     let sizes: OrderedMap<String, u64> = logs.into_iter().map(|log| (log.topic, log.bytes)).collect();
     let mut topics = dead_letters::list_topics(exchange).await.ok()?.topics;
-    topics.retain(|(escaped, view)| view.is_ok() && (wants_all || wanted.contains_key(&*names::unescape(escaped))));
+    topics.retain(|(escaped, view)| view.is_ok() && (wants_all || requested.contains_key(&*names::unescape(escaped))));
 
     exchange.response.write(&DescribeLogDirsResponse { results: Streamed::new(1), ..Default::default() });
     exchange.response.write(&LogDir { error_code: 0, log_dir: "/", topics: Streamed::new(topics.len()) });
     for (escaped, view) in topics {
         let (name, count) = (names::unescape(&escaped), view.map_or(0, |view| view.partitions));
         let mut partitions = Vec::new();
-        for index in (0..count).filter(|index| wants_all || wanted[&*name].contains(&(*index as i32))) {
+        for index in (0..count).filter(|index| wants_all || requested[&*name].contains(&(*index as i32))) {
             let log = names::log_for_kafka(&escaped, index, count);
             if let Some(size) = sizes.get(&log) {
                 partitions.push(PartitionResponse {

@@ -62,10 +62,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let groups = OrderedMap::from_iter(request.groups.into_iter().map(|group| (group.group_id, group.topics)));
     let response = DescribeShareGroupOffsetsResponse { groups: Streamed::new(groups.len()), ..Default::default() };
     exchange.response.write(&response);
-    for (group_id, wanted) in groups {
+    for (group_id, requested) in groups {
         let record = record_of(exchange, &group_id).await;
-        let topics = match (&record, wanted) {
-            (Ok(_), Some(wanted)) => wanted,
+        let topics = match (&record, requested) {
+            (Ok(_), Some(requested)) => requested,
             (Ok(record), None) => visible_topics(exchange, &group_id, record).await,
             (Err(_), _) => Vec::new(),
         };

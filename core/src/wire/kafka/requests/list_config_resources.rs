@@ -56,9 +56,9 @@ async fn list(exchange: &mut Exchange, types: &[i8]) -> KafkaResult<Vec<(i8, Str
     if !types.iter().all(|it| [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP].contains(it)) {
         return Err(Failure::new(UNSUPPORTED_VERSION, ""));
     }
-    let is_wanted = |resource_type| types.is_empty() || types.contains(&resource_type);
+    let is_requested = |resource_type| types.is_empty() || types.contains(&resource_type);
     let mut resources = Vec::new();
-    if is_wanted(GROUP) {
+    if is_requested(GROUP) {
         if exchange.redirection.is_some() {
             return Err(Failure::new(NOT_CONTROLLER, "this is a standby, and it does not hear the primary"));
         }
@@ -70,11 +70,11 @@ async fn list(exchange: &mut Exchange, types: &[i8]) -> KafkaResult<Vec<(i8, Str
             }
         }
     }
-    if is_wanted(BROKER) {
+    if is_requested(BROKER) {
         let cluster = exchange.cluster(Some(Vec::new())).await?;
         resources.extend(Endpoint::all(&cluster).map(|broker| (BROKER, broker.node_id.to_string())));
     }
-    if is_wanted(TOPIC) {
+    if is_requested(TOPIC) {
         let topics = exchange.cluster(None).await?.topics;
         resources.extend(topics.iter().map(|(name, _)| (TOPIC, names::unescape(name).into())));
     }

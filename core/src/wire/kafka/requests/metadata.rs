@@ -70,14 +70,14 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: MetadataRequest = exchange.request.read()?;
-    let wanted = request.topics.filter(|topics| exchange.version > 0 || !topics.is_empty());
+    let requested = request.topics.filter(|topics| exchange.version > 0 || !topics.is_empty());
     // A response can't say that the broker is starting, or that the client has to sign in. An empty list would be a
     // lie.
-    let mut cluster = match wanted {
+    let mut cluster = match requested {
         Some(_) => exchange.cluster(Some(Vec::new())).await.ok()?,
         None => dead_letters::list_topics(exchange).await.ok()?,
     };
-    let mut topics = find_all(exchange, wanted.unwrap_or_default(), request.allow_auto_topic_creation).await.ok()?;
+    let mut topics = find_all(exchange, requested.unwrap_or_default(), request.allow_auto_topic_creation).await.ok()?;
     for (name, view) in core::mem::take(&mut cluster.topics) {
         exchange.kept_bytes += TOPIC_BYTES + name.len();
         topics.insert((names::unescape(&name).into(), 0), view.map_err(Failure::of_topic));
@@ -135,11 +135,11 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 /// Each topic once: by its name and 0, or by an empty name and an id that no topic has.
 type RequestedTopics = OrderedMap<(String, u128), KafkaResult<TopicView>>;
 
-async fn find_all(exchange: &Exchange, wanted: Vec<TopicRequest>, creates: bool) -> KafkaResult<RequestedTopics> {
-    let has_ids = wanted.iter().any(|topic| topic.topic_id != 0);
+async fn find_all(exchange: &Exchange, requested: Vec<TopicRequest>, creates: bool) -> KafkaResult<RequestedTopics> {
+    let has_ids = requested.iter().any(|topic| topic.topic_id != 0);
     let by_id = if has_ids { exchange.topics_by_id().await? } else { OrderedMap::new() };
     let mut topics = RequestedTopics::new();
-    for (id, name) in OrderedSet::from_iter(wanted.into_iter().map(|topic| (topic.topic_id, topic.name))) {
+    for (id, name) in OrderedSet::from_iter(requested.into_iter().map(|topic| (topic.topic_id, topic.name))) {
         exchange.next_entry().await;
         let name = by_id.get(&id).map_or(name, |escaped| names::unescape(escaped).into());
         if id != 0 && name.is_empty() {
@@ -173,7 +173,7 @@ async fn find_or_create(exchange: &Exchange, name: &str, creates: bool) -> Kafka
         Err(failure) if creates && failure.code == UNKNOWN_TOPIC_OR_PARTITION && name != layout::KAFKA_COMMITS => {
             match exchange.command(command::EnsureTopic { topic: new_topic(name)? }).await {
                 // It goes on asking until somebody else has created the topic.
-                Err(refusal) if refusal.code == TOPIC_AUTHORIZATION_FAILED => Err(failure),
+                Err(error) if error.code == TOPIC_AUTHORIZATION_FAILED => Err(failure),
                 created => {
                     dead_letters::complete(exchange, name).await;
                     created.and(exchange.topic(name).await)

@@ -72,7 +72,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     } else {
         groups.insert(request.group_id, GroupRequest { topics: request.topics, ..Default::default() });
     }
-    for (group_id, GroupRequest { member_id, member_epoch, topics: wanted, .. }) in groups {
+    for (group_id, GroupRequest { member_id, member_epoch, topics: requested, .. }) in groups {
         let known = committed_for(exchange, &group_id, member_id.unwrap_or_default(), member_epoch).await;
         // At these codes librdkafka never asks again, and its consumer waits for ever. It repeats a request that gets
         // no response.
@@ -81,10 +81,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             return None;
         }
         let mut partitions: OrderedMap<String, OrderedSet<i32>> = OrderedMap::new();
-        match (&known, wanted) {
+        match (&known, requested) {
             // Version 1 can report an error only in the partitions.
-            (_, Some(wanted)) if known.is_ok() || exchange.version < 2 => {
-                for topic in wanted {
+            (_, Some(requested)) if known.is_ok() || exchange.version < 2 => {
+                for topic in requested {
                     partitions.entry(topic.name).or_default().extend(topic.partition_indexes);
                 }
             }

@@ -235,11 +235,11 @@ async fn prepare(
         }
         refused.remove(key);
     }
-    let CheckedBatch { batch, refusal_if_new } = check(exchange, &produced, rules, message_bytes_max).await?;
+    let CheckedBatch { batch, error_if_new } = check(exchange, &produced, rules, message_bytes_max).await?;
     exchange.client.set_memory_usage(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
     let (wants_safest, wants_append_time) = (target.wants_safest, rules.records.uses_append_time);
-    let options = AppendOptions { wait_ms, refusal_if_new, wants_safest, wants_append_time, transactional_id };
+    let options = AppendOptions { wait_ms, error_if_new, wants_safest, wants_append_time, transactional_id };
     let publish =
         Publish { topic: None, level: target.level, id: id_in(bytes), priority: 0, content: Content::Batch(batch) };
     Ok(command::Append { place, publish, options })
@@ -309,7 +309,7 @@ fn result_of_append(reply: Result<Reply, RequestError>) -> KafkaResult<AppendRes
 
 fn finish(exchange: &mut Exchange, part: &mut PartitionBatch, mut result: KafkaResult<AppendResult>) {
     if let (Some((key, sequence)), Err(failure)) = (part.order.take(), &mut result) {
-        note_refusal(exchange, key, sequence, failure);
+        remember_refused_batch(exchange, key, sequence, failure);
     }
     exchange.kept_bytes += result.as_ref().err().map_or(0, |failure| failure.message.len());
     part.result = Some(result);
@@ -320,7 +320,7 @@ fn finish(exchange: &mut Exchange, part: &mut PartitionBatch, mut result: KafkaR
 ///
 /// At OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka raises its epoch, and sends all batches without an acknowledgement as new
 /// ones. One that is stored and waits for copies would be there twice (P16).
-fn note_refusal(exchange: &Exchange, key: (TopicPartition, u64), sequence: u32, failure: &mut Failure) {
+fn remember_refused_batch(exchange: &Exchange, key: (TopicPartition, u64), sequence: u32, failure: &mut Failure) {
     const RETRIABLE: [i16; 4] =
         [NOT_ENOUGH_REPLICAS, KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION];
     // The log or the coordinator knows the producers to which it gives these.

@@ -71,8 +71,8 @@ fn p21_no_part_of_a_refused_transaction_runs() {
             panic!("{stream:?}: {found:?}")
         };
         assert_eq!(*next, ping());
-        assert!(error.code() == code && error.sentence.contains(words), "{stream:?}: {error}");
-        assert!(!error.sentence.contains("closes the connection"), "{stream:?}: {error}");
+        assert!(error.code() == code && error.message.contains(words), "{stream:?}: {error}");
+        assert!(!error.message.contains("closes the connection"), "{stream:?}: {error}");
     }
 }
 

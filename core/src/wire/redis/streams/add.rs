@@ -134,14 +134,14 @@ impl Trim {
     async fn starts(self, run: &RunningCommand, key: &StreamKey, end: u64) -> Result<(LogOffsets, u64), RequestError> {
         let extent = run.extent(key).await?.unwrap_or_default();
         let end = end.min(extent.decided_end);
-        let wanted = match self.keep {
+        let requested = match self.keep {
             Keep::Last(count) => extent.possibly_hidden.start_of_last(count, end),
             Keep::From(place) => run.offset(key, place).await?,
         };
-        let wanted = wanted.min(end).min(extent.start.saturating_add(self.limit));
-        let wanted = if self.is_exact || wanted == end { wanted } else { wanted - wanted % STEP };
-        let wanted = wanted.max(extent.start);
-        Ok((extent, wanted))
+        let requested = requested.min(end).min(extent.start.saturating_add(self.limit));
+        let requested = if self.is_exact || requested == end { requested } else { requested - requested % STEP };
+        let requested = requested.max(extent.start);
+        Ok((extent, requested))
     }
 
     pub(super) async fn check_right(run: &RunningCommand, topic: &TopicRef) -> Result<(), RequestError> {
@@ -162,9 +162,9 @@ impl Trim {
         let offset = run.offset(&key, place).await?;
         let end = run.extent(&key).await?.unwrap_or_default().end;
         if offset > end + Transaction::PARTS_MAX as u64 {
-            let sentence =
+            let message =
                 format!("MINID is far behind the last of {end} messages; give an id, or a time in milliseconds");
-            return Err(RequestError::new(Code::OutOfRange, sentence));
+            return Err(RequestError::new(Code::OutOfRange, message));
         }
         Ok(())
     }

@@ -47,9 +47,9 @@ impl RunningCommand {
         let Some(place) = place else { return Ok(decided_end) };
         let next = self.offset(&group.key, place).await?;
         if next > end {
-            let sentence =
+            let message =
                 format!("an id behind the last message is not supported: the stream has had {end} messages; use $");
-            return Err(RequestError::new(Code::OutOfRange, sentence));
+            return Err(RequestError::new(Code::OutOfRange, message));
         }
         Ok(next)
     }

@@ -66,9 +66,9 @@ impl RunningCommand {
             }
             // The next read must fit too, or the client would be disconnected.
             if self.is_full() || self.client.keep(0) > share - share / 8 {
-                let sentence =
+                let message =
                     format!("only {} of these messages fit into one reply; ask for fewer with COUNT", entries.count());
-                return Err(RequestError::new(Code::TooLarge, sentence));
+                return Err(RequestError::new(Code::TooLarge, message));
             }
             let request = read(key, offsets.start, (max - entries.count()).min(offsets.end - offsets.start));
             offsets.start = self.collect(request, entries, offsets.end).await?.unwrap_or(offsets.end);
@@ -139,8 +139,8 @@ impl<'a> ReadArguments<'a> {
         let all: Vec<&[u8]> = words.rest.by_ref().take(2 * STREAMS_MAX + 1).collect();
         let (names, ids) = all.split_at(all.len() / 2);
         if names.is_empty() || names.len() != ids.len() {
-            let sentence = format!("Unbalanced list of streams: name 1 to {STREAMS_MAX} streams, and then as many ids");
-            return Err(error_of_redis(sentence));
+            let message = format!("Unbalanced list of streams: name 1 to {STREAMS_MAX} streams, and then as many ids");
+            return Err(error_of_redis(message));
         }
         let streams = names.iter().zip(ids).map(|(name, id)| Ok((StreamKey::of(name)?, *id)));
         Ok(ReadArguments { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestError>>()? })

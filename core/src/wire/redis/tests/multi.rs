@@ -36,7 +36,7 @@ fn p21_exec_is_one_transaction_of_the_queued_commands() {
     let mut out = Vec::new();
     let committed = Reply::Committed { level: Level::Durable, results: Some(vec![7, 2]) };
     RedisCodec::new(LIMITS, 7).encode_as(&mut out, &committed, form);
-    assert_eq!(shown(&out), shown(b"*2\r\n$3\r\n7-1\r\n:2\r\n"));
+    assert_eq!(rendered(&out), rendered(b"*2\r\n$3\r\n7-1\r\n:2\r\n"));
     for (code, expected) in [
         (Code::NoGroup, "-EXECABORT Transaction discarded because of: NO_GROUP why\r\n"),
         // It may have been carried out.
@@ -44,7 +44,7 @@ fn p21_exec_is_one_transaction_of_the_queued_commands() {
     ] {
         let mut out = Vec::new();
         RedisCodec::new(LIMITS, 7).encode_error(&mut out, &RequestError::new(code, "why"), Some(form));
-        assert_eq!(shown(&out), shown(expected.as_bytes()));
+        assert_eq!(rendered(&out), rendered(expected.as_bytes()));
     }
 }
 

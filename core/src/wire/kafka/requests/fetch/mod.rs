@@ -46,7 +46,7 @@ async fn fetch(exchange: &mut Exchange, request: FetchRequest) -> Result<(), i16
         (context.session, *set) = (None, FetchSet::default());
     }
     // A client that has not signed in must not build a large session from small requests (P13).
-    if read::note_changes(exchange, set).await.error_code() == TOPIC_AUTHORIZATION_FAILED {
+    if read::activate_changed(exchange, set).await.error_code() == TOPIC_AUTHORIZATION_FAILED {
         context.session = None;
     }
     // A consumer that closes waits for this response.
@@ -61,7 +61,7 @@ async fn fetch(exchange: &mut Exchange, request: FetchRequest) -> Result<(), i16
     if let Some(shortfall) = respond::write(exchange, set, &plan).await {
         wait::wait_for_bytes(exchange, set, shortfall, max_wait_ms as u64).await;
         // Each partition reports the error.
-        let _ = read::note_changes(exchange, set).await;
+        let _ = read::activate_changed(exchange, set).await;
         plan.min_bytes = 0;
         respond::write(exchange, set, &plan).await;
     }

@@ -13,7 +13,7 @@ use crate::wire::kafka::prelude::*;
 const ZSTD_FROM: i16 = 10;
 
 /// Makes the partitions active that have changed. If the broker refuses to serve the client, that is all of them.
-pub(super) async fn note_changes(exchange: &Exchange, set: &mut FetchSet) -> KafkaResult {
+pub(super) async fn activate_changed(exchange: &Exchange, set: &mut FetchSet) -> KafkaResult {
     let result = exchange.command(command::AwaitChange { watcher: set.watcher().clone(), wait_ms: 0 }).await;
     set.take_changes();
     result.map(drop).inspect_err(|_| set.forget_all_marks())

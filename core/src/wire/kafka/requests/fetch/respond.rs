@@ -196,9 +196,9 @@ impl Draft<'_> {
     }
 
     fn take_shortfall(&mut self) -> Option<Shortfall> {
-        let wanted_bytes = self.plan.min_bytes.min(self.limit);
-        let tails = self.tails.take().filter(|_| self.used < wanted_bytes)?;
-        Some(Shortfall { bytes: self.used, wanted_bytes, tails })
+        let requested_bytes = self.plan.min_bytes.min(self.limit);
+        let tails = self.tails.take().filter(|_| self.used < requested_bytes)?;
+        Some(Shortfall { bytes: self.used, requested_bytes, tails })
     }
 
     /// The response will be sent.

@@ -11,7 +11,7 @@ use crate::wire::kafka::records::{self, ResponseLimit};
 /// A response would have too few bytes, although it has all records of its partitions, and no error.
 pub(super) struct Shortfall {
     pub(super) bytes: usize,
-    pub(super) wanted_bytes: usize,
+    pub(super) requested_bytes: usize,
     /// For the partitions whose records are counted in `bytes`.
     pub(super) tails: OrderedMap<FetchSlot, ResponseTail>,
 }
@@ -54,7 +54,7 @@ async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: FetchSlot
     let untouched = ResponseTail { next_offset: position.offset, room_bytes: position.bytes_max };
     let tail = shortfall.tails.get(&slot).copied().unwrap_or(untouched);
     // That is the default of clients. Any record is enough then, so none has to be read.
-    let lacks_one_byte = shortfall.wanted_bytes - shortfall.bytes == 1;
+    let lacks_one_byte = shortfall.requested_bytes - shortfall.bytes == 1;
     let room = ResponseLimit { bytes: if lacks_one_byte { 0 } else { tail.room_bytes }, is_first: false };
     let Ok(mut slice) = read::slice(exchange, set, slot, tail.next_offset, room.bytes).await else { return false };
     let read = records::ReadRecords::take_from(&mut slice);
@@ -62,8 +62,8 @@ async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: FetchSlot
     let room_bytes = tail.room_bytes.saturating_sub(encoded.bytes);
     shortfall.tails.insert(slot, ResponseTail { next_offset: slice.next, room_bytes });
     shortfall.bytes += encoded.bytes;
-    shortfall.wanted_bytes = shortfall.wanted_bytes.min(slice.reply_bytes_max as usize);
+    shortfall.requested_bytes = shortfall.requested_bytes.min(slice.reply_bytes_max as usize);
     drop(slice);
     exchange.client.pause(meter::bytes(encoded.bytes)).await;
-    encoded.reaches_end && shortfall.bytes < shortfall.wanted_bytes
+    encoded.reaches_end && shortfall.bytes < shortfall.requested_bytes
 }

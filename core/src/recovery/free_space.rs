@@ -32,13 +32,13 @@ pub(super) struct RecoverySpace {
 impl RecoverySpace {
     pub(super) fn new(io: &Io, config: &Config, findings: &DirectoryInspection) -> RecoverySpace {
         let logs = || findings.topics.iter().flat_map(LogInspection::with_queues);
-        let files = logs().map(|log| log.dedup.needs_room.bytes()).sum();
+        let files = logs().map(|log| log.dedup.needs_space.bytes()).sum();
         let sizes = |bytes: fn(&LogInspection) -> u64| {
             BallastSizes::new(io, config, logs().count().max(1), ballast::for_producers(logs().map(bytes).sum(), files))
         };
-        let ballast = sizes(producers_room).ballast;
+        let ballast = sizes(producers_space).ballast;
         // A `producers` file can have more publishes than are remembered now.
-        let reserve = sizes(|log| producers_room(log).max(log.producers_bytes)).reserve;
+        let reserve = sizes(|log| producers_space(log).max(log.producers_bytes)).reserve;
         let leftovers = logs().filter(|log| !log.slots.is_marked_clean()).flat_map(|log| &log.leftovers);
         let is_unfinished = |path: &&String| layout::left_behind(path).is_none() && !pack::tells_of_unsafe_name(path);
         let unfinished = leftovers.filter(is_unfinished).cloned().collect();
@@ -52,7 +52,7 @@ impl RecoverySpace {
     /// Call this before the first step. If an interrupted start has removed the reserve, its space must not count as free.
     pub(super) async fn begin(&self, io: &Io) -> Result<(), StorageError> {
         if self.sizes.reserve > 0 {
-            self.is_tight.set(if_room(ballast::make_reserve(io, self.sizes.reserve).await)?.is_none());
+            self.is_tight.set(unless_disk_full(ballast::make_reserve(io, self.sizes.reserve).await)?.is_none());
         }
         for path in self.unfinished.iter().filter(|_| self.is_tight()) {
             // What can't be removed here is removed or reported with the other leftovers.
@@ -68,7 +68,7 @@ impl RecoverySpace {
         mut step: impl AsyncFnMut() -> Result<T, StorageError>,
     ) -> Result<T, StorageError> {
         for _ in 0..RETRIES {
-            if let Some(done) = if_room(step().await)? {
+            if let Some(done) = unless_disk_full(step().await)? {
                 return Ok(done);
             }
             self.release(io).await?;
@@ -85,7 +85,7 @@ impl RecoverySpace {
     ) -> Result<(), StorageError> {
         let step = &step;
         let left = side_by_side(io, io.scaled(RESTORED_AT_ONCE) as usize, items, |io, item| async move {
-            let is_done = !self.is_tight() && if_room(step(&io, item).await)?.is_some();
+            let is_done = !self.is_tight() && unless_disk_full(step(&io, item).await)?.is_some();
             Ok::<_, StorageError>((!is_done).then_some(item))
         });
         for item in left.await?.into_iter().flatten() {
@@ -100,13 +100,13 @@ impl RecoverySpace {
     /// Makes the reserve, and then the ballast. Returns the size of the reserve that is wanted, and whether both fit.
     pub(super) async fn end(self, io: &Io) -> Result<(u64, bool), StorageError> {
         let BallastSizes { ballast, reserve } = self.sizes;
-        let mut made = if_room(ballast::make_reserve(io, reserve).await)?;
+        let mut made = unless_disk_full(ballast::make_reserve(io, reserve).await)?;
         if made.is_none() {
             io.wait_for_closes().await;
             ballast::make(io, 0).await?;
-            made = if_room(ballast::make_reserve(io, reserve).await)?;
+            made = unless_disk_full(ballast::make_reserve(io, reserve).await)?;
         }
-        Ok((reserve, made.is_some() && if_room(ballast::make(io, ballast).await)?.is_some()))
+        Ok((reserve, made.is_some() && unless_disk_full(ballast::make(io, ballast).await)?.is_some()))
     }
 
     async fn release(&self, io: &Io) -> Result<(), StorageError> {
@@ -117,12 +117,12 @@ impl RecoverySpace {
 }
 
 /// What the next `producers` file of a log can take.
-fn producers_room(log: &LogInspection) -> u64 {
+fn producers_space(log: &LogInspection) -> u64 {
     log.dedup.room.bytes() + if log.transactions.is_stored() { log.transactions.encoded_bytes() } else { 0 }
 }
 
 /// `None`: the disk is full.
-fn if_room<T>(result: Result<T, StorageError>) -> Result<Option<T>, StorageError> {
+fn unless_disk_full<T>(result: Result<T, StorageError>) -> Result<Option<T>, StorageError> {
     match result {
         Err(StorageError::Full(_)) => Ok(None),
         result => result.map(Some),
@@ -136,8 +136,8 @@ mod tests {
     #[test]
     fn p11_an_empty_index_of_transactions_needs_room_if_it_is_stored() {
         let mut log = LogInspection::new("t", None, 4096);
-        let without = producers_room(&log);
+        let without = producers_space(&log);
         log.transactions.store_even_if_empty();
-        assert_eq!(producers_room(&log), without + log.transactions.encoded_bytes());
+        assert_eq!(producers_space(&log), without + log.transactions.encoded_bytes());
     }
 }

@@ -14,11 +14,11 @@ use core::ops::{Add, Sub};
 
 /// The disk space that is reserved for the aborts of open transactions.
 #[derive(Debug, Default)]
-pub(super) struct AbortRoom {
+pub(super) struct AbortSpace {
     /// What must stay free after the last frame.
     pub(super) bytes: u64,
     /// Space for an end was asked for on a full disk. If that has failed, the next attempt waits for freed space.
-    pub(super) has_asked: bool,
+    pub(super) was_requested: bool,
 }
 
 /// The frames with which the coordinator would abort the open transactions.
@@ -46,45 +46,45 @@ impl Sub for AbortFrames {
 
 impl LogHandle {
     /// For the log of the coordinator: from now on each frame leaves space for these.
-    pub(crate) fn keep_room_for(&self, outcomes: AbortFrames) {
+    pub(crate) fn keep_space_for(&self, outcomes: AbortFrames) {
         let log = &mut *self.borrow_mut();
         if log.config.space_ahead > 0 {
-            log.abort_room.bytes = outcomes.bytes + outcomes.count * log.room_of_end(0);
+            log.abort_space.bytes = outcomes.bytes + outcomes.count * log.space_of_end(0);
         }
     }
 
     /// Reserves what is missing of the space.
     #[inline]
-    pub(crate) fn regain_abort_room(&self) {
-        self.borrow_mut().regain_abort_room();
+    pub(crate) fn regain_abort_space(&self) {
+        self.borrow_mut().regain_abort_space();
     }
 }
 
 impl Log {
     /// The most space that a frame of this size takes at the end of a transaction. Its barrier and its force may each
     /// need padding.
-    pub(super) fn room_of_end(&self, size: u64) -> u64 {
+    pub(super) fn space_of_end(&self, size: u64) -> u64 {
         size + 2 * self.padding_bytes_max()
     }
 
-    pub(super) fn room_of_marker(&self) -> u64 {
-        self.room_of_end(MARKER_BYTES)
+    pub(super) fn space_of_marker(&self) -> u64 {
+        self.space_of_end(MARKER_BYTES)
     }
 
     /// How long the active segment may get with its reserved space. Frames can use at least half of the segment size,
     /// or with many open transactions each frame would cause a roll.
     pub(super) fn active_bytes_max(&self) -> u64 {
-        self.rules.segment_bytes + self.abort_room.bytes.saturating_sub(self.rules.segment_bytes / 2)
+        self.rules.segment_bytes + self.abort_space.bytes.saturating_sub(self.rules.segment_bytes / 2)
     }
 
     /// The space that a roll or a start has to reserve.
-    pub(super) fn abort_room_to_reserve(&self) -> u64 {
-        if self.config.space_ahead == 0 { 0 } else { self.abort_room.bytes }
+    pub(super) fn abort_space_to_reserve(&self) -> u64 {
+        if self.config.space_ahead == 0 { 0 } else { self.abort_space.bytes }
     }
 
     /// Reserves what is missing of the space.
-    pub(super) fn regain_abort_room(&mut self) {
-        let room = self.abort_room_to_reserve();
+    pub(super) fn regain_abort_space(&mut self) {
+        let room = self.abort_space_to_reserve();
         let needed = self.active().end + room;
         let is_busy = self.space.coming.is_some() || self.roll == Roll::Running || self.activity.is_winding_down();
         if room > 0 && needed > self.space.ready && !is_busy {
@@ -97,7 +97,7 @@ impl Log {
 pub(crate) async fn reserve_at_start(io: &Io, log: &LogHandle, bytes_min: u64) -> Result<(), StorageError> {
     let (file, ready, needed) = {
         let log = log.borrow();
-        (log.active().file, log.space.ready, log.active().end + log.abort_room_to_reserve().max(bytes_min))
+        (log.active().file, log.space.ready, log.active().end + log.abort_space_to_reserve().max(bytes_min))
     };
     if needed <= ready {
         return Ok(());
