@@ -26,12 +26,12 @@ pub struct Metric {
     pub help: &'static str,
 }
 
-/// A number with a fixed number of digits behind the point. So times are told in seconds without floating point.
+/// A number with a fixed number of digits after the point. So times are told in seconds without floating point.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Decimal {
     /// All digits.
     pub digits: u64,
-    /// How many of them are behind the point.
+    /// How many of them are after the point.
     pub places: u8,
 }
 
@@ -51,7 +51,7 @@ impl Decimal {
         Decimal { digits, places: 9 }
     }
 
-    /// The digits before and behind the point.
+    /// The digits before and after the point.
     pub fn parts(self) -> (u64, u64) {
         let unit = 10_u64.pow(u32::from(self.places));
         (self.digits / unit, self.digits % unit)

@@ -1,4 +1,4 @@
-//! Fuzz target for the search for frames behind damage. For any bytes, in pieces of any size, it must not panic, must
+//! Fuzz target for the search for frames after damage. For any bytes, in pieces of any size, it must not panic, must
 //! find the same as a simple search, and must not do more work than its bound.
 //!
 //! `cargo test` runs it as a plain test. `cargo bolero test -p plimsoll-core search` runs a coverage-guided fuzzer.

@@ -1,4 +1,4 @@
-//! Passwords in the simulator. The hash of a password is the password itself behind a `$`.
+//! Passwords in the simulator. The hash of a password is the password itself after a `$`.
 
 use plimsoll_core::secret::Secret;
 

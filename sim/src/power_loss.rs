@@ -64,7 +64,7 @@ fn topic(level: Level) -> String {
     level.as_str().to_lowercase()
 }
 
-/// The number behind these words.
+/// The number after these words.
 fn after(text: &str, words: &str) -> Option<u64> {
     text.split_once(words)?.1.split([' ', '\n']).next()?.parse().ok()
 }

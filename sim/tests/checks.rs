@@ -119,7 +119,7 @@ fn p7_old_damage_is_found_and_no_reader_gets_wrong_bytes() {
     assert!(last.starts_with(&format!("ERR CORRUPT offset {next} ")), "{last}");
     h.advance_ms(60_000);
     assert_eq!((status(&mut h, "uncheckedBytes"), status(&mut h, "damagedSegments")), (0, 1));
-    // Messages behind the damage are served.
+    // Messages after the damage are served.
     assert!(h.ask(c, b"READ 90 1\n").starts_with("MSG 90 message-090"));
     // Without a reader the check finds the same place.
     start_again(&mut h, config());

@@ -62,7 +62,7 @@ fn p15_what_is_still_being_read_for_a_named_consumer_is_free_when_the_connection
     assert_eq!(h.ask(other, b"RESERVE q 1 0 1000\n"), expected);
 }
 
-/// Crash story: the reply to a FETCH is lost with its connection. If the next FETCH went on behind it, the ACK of that one would
+/// Crash story: the reply to a FETCH is lost with its connection. If the next FETCH went on past it, the ACK of that one would
 /// acknowledge messages that nobody has seen.
 #[test]
 fn p6_a_named_consumer_gets_again_what_it_has_not_acknowledged() {

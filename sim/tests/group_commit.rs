@@ -381,7 +381,7 @@ fn without_group_commit_a_repeated_write_has_its_own_force() {
     assert_eq!(log, ["write", "force"].repeat(3));
 }
 
-/// A write that is still in flight behind a failed one is not written again.
+/// A write that is still in flight after a failed one is not written again.
 #[test]
 fn only_the_failed_write_is_repeated() {
     let mut h = started(Config { batch_messages: 1, ballast_bytes: 1000, ..plain() });

@@ -142,7 +142,7 @@ fn p6_a_message_that_dies_instead_of_being_delivered_does_not_hide_the_backlog()
     shop.expect("RESERVE @t q 1 0 60000", "MSG 1 second | END 1");
 }
 
-/// Otherwise the journal rolls for ever: each segment is full with its checkpoint and the page behind that.
+/// Otherwise the journal rolls for ever: each segment is full with its checkpoint and the page after that.
 #[test]
 fn p6_a_record_that_is_larger_than_the_journal_fits_behind_a_page() {
     let mut shop = Shop::new(Config { journal_bytes: 512, ..plain() });

@@ -40,7 +40,7 @@ fn a_packed_segment_contains_only_unconfirmed_messages() {
     let (mut h, c) = all_confirmed_except(&[3], 100);
     let before = status(&mut h, "bytes");
     h.advance_ms(1_000);
-    // The first segment keeps message 3. The segments behind it keep nothing, but they can't be removed before the
+    // The first segment keeps message 3. The segments after it keep nothing, but they can't be removed before the
     // first one.
     assert_eq!(status(&mut h, "packed"), 4);
     assert_eq!(status(&mut h, "packFailures"), 0);

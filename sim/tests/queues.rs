@@ -278,7 +278,7 @@ fn p15_a_delay_survives_a_checkpoint() {
     assert_eq!(h.ask(b, b"RESERVE q 9 0 1000\n"), "MSG 0 0\nEND 1\n");
 }
 
-/// A message that can't be read is set aside. The messages behind it are handed out, and after a while it is read again
+/// A message that can't be read is set aside. The messages after it are handed out, and after a while it is read again
 /// (P7).
 #[test]
 fn p7_an_unreadable_message_does_not_block_the_others() {

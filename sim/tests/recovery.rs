@@ -337,7 +337,7 @@ fn p7_a_wrong_length_before_valid_records_is_corruption() {
 
 #[test]
 fn p7_later_frames_prove_what_was_durable_when_the_slots_are_outdated() {
-    // The slots are very old. But the frames behind the damage say what was already forced when they were written.
+    // The slots are very old. But the frames after the damage say what was already forced when they were written.
     let mut disk = directory(&plain(), 12, 0);
     set_line(&mut disk, |slot| slot.durable = 0);
     disk.file_mut(&segment(0))[4 * FRAME_BYTES + 40] ^= 1;

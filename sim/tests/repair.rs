@@ -56,7 +56,7 @@ fn served(disk: &NaiveDisk) -> String {
     };
     let read = ask(&mut h, "READ 0 1000\n");
     let lines: Vec<String> = read.lines().filter(|line| !line.starts_with("END")).map(rendered).collect();
-    // The log goes on behind everything that clients know.
+    // The log goes on after everything that clients know.
     assert_eq!(ask(&mut h, "PUB DURABLE next\n").split(' ').next(), Some("OK"));
     h.kill_and_restart(small());
     assert_eq!(h.halted, None);

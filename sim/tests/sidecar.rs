@@ -362,7 +362,7 @@ fn a_sidecar_without_a_closed_segment_is_removed_at_the_start() {
     assert!(h.disk.files() == before);
 }
 
-/// A record is damaged while the broker runs. With a sidecar a read begins behind it. Without one the read has to find
+/// A record is damaged while the broker runs. With a sidecar a read begins after it. Without one the read has to find
 /// the next valid record. In both cases no message is skipped.
 #[test]
 fn p7_a_reader_can_start_after_a_damaged_record() {

@@ -56,7 +56,7 @@ struct CommitLogCheckpoint {
     bytes: u64,
     waiting: Vec<CheckpointStep>,
     running: Vec<CheckpointStep>,
-    /// How many of the kept records were appended, and the offset behind the last one.
+    /// How many of the kept records were appended, and the offset after the last one.
     carried: (usize, Offset),
     is_freeing: bool,
 }

@@ -64,7 +64,7 @@ pub(crate) struct CommitLog {
     barred: VecDeque<(Offset, Vec<(LogKey, Offset)>)>,
     /// A force was asked for everything below this offset.
     round_end: Offset,
-    /// How many messages the records behind it have.
+    /// How many messages the records after it have.
     messages: u64,
     /// The log that was alone in the last rounds, and in how many.
     alone: (LogKey, u64),

@@ -27,7 +27,7 @@ const INLINE_BYTES: u64 = 4096;
 /// The changes may have so many times the bytes of their snapshot.
 const CHANGES_FACTOR: usize = 2;
 
-/// See the module. It describes what is appended, which need not be durable yet.
+/// Decides which messages store one group's members. It describes what is appended, which need not be durable yet.
 #[derive(Default)]
 pub(super) struct MemberLog {
     root: MembersRoot,

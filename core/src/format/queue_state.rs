@@ -152,7 +152,7 @@ pub(crate) struct QueueState {
     pub(crate) backlog: BacklogIndex,
     pub(crate) errors: Errors,
     pub(crate) cancellations: Cancellations,
-    /// The pages behind the last checkpoint have not repeated the backlog from this offset on.
+    /// The pages after the last checkpoint have not repeated the backlog from this offset on.
     unrepeated: Option<u64>,
     /// The journal may be damaged. Then a message that a page lacks can be pending, so it must stay.
     pub(crate) may_lack_records: bool,

@@ -1,8 +1,8 @@
-//! The search for evidence behind damage: it looks for valid frames after the first invalid place in the last segment
+//! The search for evidence after damage: it looks for valid frames after the first invalid place in the last segment
 //! of a log, byte by byte.
 //!
-//! After a power loss there can be valid frames behind damaged ones, because unforced sectors reach the device in any
-//! order. So when recovery finds a place without a valid frame, it asks what the frames behind it prove to have been
+//! After a power loss there can be valid frames after damaged ones, because unforced sectors reach the device in any
+//! order. So when recovery finds a place without a valid frame, it asks what the frames after it prove to have been
 //! durable. This decides whether only the tail is torn (P8), or durable messages are damaged (P7).
 //!
 //! # Why the work is bounded
@@ -19,7 +19,7 @@
 //! P is stored for every 64th byte, and x^8n is the product of two powers from tables. So a candidate costs two
 //! multiplications and at most 63 checksummed bytes at its end, however long it is. A candidate that passes is
 //! checksummed once more in the direct way, so that a mistake in this arithmetic can't create evidence. The search
-//! continues behind a frame that was found, so this too touches every byte at most once. [`Work`] counts all of it.
+//! continues after a frame that was found, so this too touches every byte at most once. [`Work`] counts all of it.
 //!
 //! # Why the search does not look inside a frame that was found
 //!
@@ -31,7 +31,7 @@
 //!
 //! If such a frame could have any offset, it could prevent every start from then on. But offsets are dense, and each
 //! offset in the last segment takes some bytes: there are no runs, and the smallest message is one in a batch. So a
-//! frame that begins n bytes behind the place of the offset `expected` has at most the offset `expected + n / 5`. An
+//! frame that begins n bytes after the place of the offset `expected` has at most the offset `expected + n / 5`. An
 //! older version of the same file may have had more messages in these bytes, so its frames may be above this limit.
 //! They prove only that messages before the invalid place were durable, and these are the same in both versions.
 //!
@@ -47,7 +47,7 @@ use core::array;
 /// What the search has found.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct SearchOutcome {
-    /// Valid frames with the expected offset or a higher one. They don't overlap, because the search continues behind
+    /// Valid frames with the expected offset or a higher one. They don't overlap, because the search continues after
     /// each of them.
     pub frames: u64,
     /// The first of them.
@@ -210,7 +210,7 @@ impl Search {
         self.found
     }
 
-    /// Decides one position after another, until the end of the window, or until a candidate that may end behind it.
+    /// Decides one position after another, until the end of the window, or until a candidate that may end after it.
     fn advance(&mut self, at_end: bool) {
         while let Some(header) = self.header() {
             if header[..4] == [0; 4] {

@@ -519,7 +519,7 @@ impl Io {
         Numbers { effect: shared.next_effect, file: shared.next_file, features: shared.features }
     }
 
-    /// Uses only numbers that come behind these.
+    /// Uses only numbers that come after these.
     pub(crate) fn go_on_from(&self, last: Numbers) {
         let mut shared = self.shared.borrow_mut();
         (shared.next_effect, shared.next_file) = (last.effect, last.file);

@@ -283,7 +283,7 @@ impl GroupCommitState {
         self.queue.iter().map(|batch| (batch.position, &batch.bytes[..]))
     }
 
-    /// All frames behind the completed writes, in order.
+    /// All frames after the completed writes, in order.
     pub(super) fn unwritten(&self) -> impl Iterator<Item = UnwrittenFrames<'_>> {
         let writes = self.writes.iter().map(|it| (&it.bytes[..], it.position, it.first..it.end));
         let queued = self.queue.iter().map(|it| (&it.bytes[..], it.position, it.first..it.end));

@@ -21,10 +21,10 @@ pub(super) struct CommitLogCoverage {
     pub(super) covered: Boundary,
     /// Where the frames end that the commit log has made durable.
     pub(super) committed_position: u64,
-    /// The writes behind `covered`, each with its position and its memory. Those at the front can be missing.
+    /// The writes after `covered`, each with its position and its memory. Those at the front can be missing.
     pub(super) kept: VecDeque<(u64, Bytes, u64)>,
     pub(super) kept_memory: u64,
-    /// Nothing behind the first one is written.
+    /// Nothing after the first one is written.
     pub(super) barriers: VecDeque<Boundary>,
     /// The log's own file has to be forced up to here, though the commit log may have it.
     pub(super) requested_own: u64,

@@ -4,7 +4,7 @@
 //! Nothing at or above the limit of the caller is ever delivered (P4). If a record is damaged, the reader gets an
 //! error, never wrong bytes, and no record is skipped (P7). The messages before the damage are delivered first, and the
 //! next request gets the error. Damage concerns only the messages in the damaged frame: a reader that asks for a
-//! message behind it gets that message.
+//! message after it gets that message.
 //!
 //! Markers and aborted records are skipped without a gap, and a read stops at an open transaction (P24).
 

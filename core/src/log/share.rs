@@ -1,13 +1,13 @@
 //! How a log shares a force with others: it gives its newest frames to the commit log, and forces its own file later.
 //!
 //! - **Coverage.** A record has all frames that no force and no earlier record covers, also those that are written
-//!   already. Otherwise a durable message could stand behind a hole (crash story: *the hole below the record*). So the log
+//!   already. Otherwise a durable message could stand after a hole (crash story: *the hole below the record*). So the log
 //!   keeps them in memory while they are few. If they are many, it forces its own file.
 //! - **Frames wait in memory**, so that the file gets them in large pieces. Readers find them there. A request that waits
 //!   for `WRITTEN` ends the wait.
 //! - **The watermark file** and the lag of a frame speak only of the log's own file. So they stay true whatever becomes of
 //!   the commit log.
-//! - **A barrier** keeps the part of a transaction, and everything behind it, out of the file until the whole record is
+//! - **A barrier** keeps the part of a transaction, and everything after it, out of the file until the whole record is
 //!   forced. Otherwise a crash could leave this part alone (crash story: *the part that came first*).
 
 use super::commit::{GroupCommitState, HELD_BYTES_MAX};

@@ -38,7 +38,7 @@ pub(super) struct Compaction {
     topics: OrderedMap<PartitionId, CompactionProgress>,
     pass: Option<Pass>,
     is_merging: bool,
-    /// The topic of the pass or the merge that runs, or else of the last one. Those behind it come first.
+    /// The topic of the pass or the merge that runs, or else of the last one. Those after it come first.
     last: PartitionId,
     /// At most one. It ends with the next message that has to go.
     tasks: Tasks<Result<NextToCompact, RequestError>>,

@@ -6,7 +6,7 @@
 //! would cover its messages.
 //!
 //! To a named consumer each delivery starts at the first message that it has not acknowledged. It can change its connection at
-//! any time, and the reply to its last FETCH may be lost with the old one. If delivery went on behind that reply, an ACK of
+//! any time, and the reply to its last FETCH may be lost with the old one. If delivery went on past that reply, an ACK of
 //! later messages would acknowledge messages that nobody has seen.
 //!
 //! A commit is answered only after the group's file was replaced and the directory forced (P5; crash story: *ACKED from

@@ -22,7 +22,7 @@ use alloc::vec::Vec;
 /// How many partitions replace a small file for one request at the same time.
 pub(super) const FILES_AT_ONCE: usize = 32;
 
-/// See the module. It is valid until the next operation.
+/// The logs that one name stands for. The set is valid until the next operation.
 pub(crate) struct LogSet {
     /// At first in the order of their indexes.
     pub(super) members: Vec<LogSetMember>,

@@ -19,7 +19,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
-/// See the module. The tasks that create queues share it.
+/// A partition's directory `queues`. The tasks that create queues share it.
 pub(super) struct QueuesDir {
     is_durable: Cell<bool>,
     is_being_created: Cell<bool>,

@@ -237,7 +237,7 @@ impl Partitions {
         self.names.values().filter_map(|id| self.get(*id))
     }
 
-    /// The next names behind this one, sorted, also those of quarantined topics.
+    /// The next names after this one, sorted, also those of quarantined topics.
     pub(crate) fn names_behind(&self, last: &str, count: usize) -> Vec<String> {
         let behind = (Bound::Excluded(last), Bound::Unbounded);
         let served = self.names.keys_behind(last).take(count);

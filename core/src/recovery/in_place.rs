@@ -36,7 +36,7 @@ pub(super) fn is_needed(io: &Io, config: &Config, found: &LogInspection, is_tigh
     !may_copy(io, config, end) && (is_tight || !may_copy(io, config, end - found.line_position))
 }
 
-/// Makes the tail durable, and cuts the segment behind it. Frames that the device has lost are dropped from `found`.
+/// Makes the tail durable, and cuts the segment after it. Frames that the device has lost are dropped from `found`.
 pub(super) async fn keep_tail(io: &Io, config: &Config, found: &mut LogInspection) -> Result<(), StorageError> {
     if config.pad_forces == 0 {
         write_again(io, found).await.map_err(StorageError::Halt)?;
@@ -72,7 +72,7 @@ async fn append_from_commit_log(io: &Io, found: &mut LogInspection) -> Result<()
     let last = found.segments.last().expect("a log has a segment");
     let (file, position, salt) = (last.file, last.end, Salt::new(&found.toml.log_id, last.base));
     if found.tail.is_some() {
-        // Otherwise these frames could connect those behind the tear, and a second recovery would find more (P9).
+        // Otherwise these frames could connect those after the tear, and a second recovery would find more (P9).
         io.call(Effect::Truncate { file, length: position }).await.map_err(StorageError::Halt)?;
         io.force(file).await.map_err(StorageError::Halt)?;
     }

@@ -9,7 +9,7 @@
 //! - The **first invalid place** is where no valid frame with the expected offset begins. This offset is **b**. If
 //!   there are only zeros up to the end of a segment, this is unused space and not an invalid place.
 //! - The **evidence** is the offset below which everything is known to have been durable. It is the largest of the
-//!   persisted watermark, the committed offsets of the groups, and (offset − lag) of every valid frame behind the
+//!   persisted watermark, the committed offsets of the groups, and (offset − lag) of every valid frame after the
 //!   invalid place, which are searched byte by byte.
 //!
 //! | first invalid place | evidence ≤ b | evidence > b |
@@ -18,8 +18,8 @@
 //! | in the last segment | `TRUNCATED_TAIL`: only frames that were never forced are damaged | `CORRUPT` |
 //! | in an earlier segment, or one is missing, or the first begins above the start | `CORRUPT` | `CORRUPT` |
 //!
-//! Why is a valid frame behind the damage not enough for `CORRUPT`? Unforced sectors reach the device in any order. So
-//! after a normal power loss there can be valid frames behind damaged ones, above the watermark. The broker must start
+//! Why is a valid frame after the damage not enough for `CORRUPT`? Unforced sectors reach the device in any order. So
+//! after a normal power loss there can be valid frames after damaged ones, above the watermark. The broker must start
 //! after a normal power loss (P8).
 //!
 //! Why is the log not simply truncated? Below the watermark this would delete acknowledged messages (P1, P7). A flipped
@@ -31,7 +31,7 @@
 //!
 //! The commit log is read first. Its frames continue a log at b, and its offsets move groups (`redo.rs`). The
 //! watermark and the lag speak of the log's own files, so they are compared with b. All other evidence is compared with
-//! the end behind these frames.
+//! the end after these frames.
 
 use crate::config::Config;
 use crate::effect::{FieldValue, FileId, HaltKind, IoError, IoErrorKind, Report};
@@ -124,7 +124,7 @@ pub struct Damage {
     pub position: u64,
     /// The offset that should be there.
     pub expected: u64,
-    /// The position of the first valid frame behind it.
+    /// The position of the first valid frame after it.
     pub valid_record_at: Option<u64>,
     /// The group or work queue that has acknowledged more than the log holds, and up to where.
     pub group: Option<(String, u64)>,
@@ -300,7 +300,7 @@ impl LogInspection {
         &self.transactions
     }
 
-    /// The frames behind its segments that only the commit log has. The next start appends them.
+    /// The frames after its segments that only the commit log has. The next start appends them.
     pub fn frames_in_commit_log(&self) -> impl Iterator<Item = Frame<'_>> {
         self.pending.behind(self.own_end)
     }
@@ -1025,7 +1025,7 @@ struct SegmentScan {
     /// The offset that should come next.
     expected: u64,
     invalid: Option<Invalid>,
-    /// What the search behind an invalid place has found.
+    /// What the search after an invalid place has found.
     found: Option<SearchOutcome>,
     index: Index,
     /// If the persisted watermark is in this segment: where the frame at it begins, and the index up to there.

@@ -83,7 +83,7 @@ fn record_missing(findings: &mut DirectoryInspection, history: &History) {
             Some(_) => {}
         }
     }
-    // The last one of a topic counts, so the topic itself comes behind its queues.
+    // The last one of a topic counts, so the topic itself comes after its queues.
     missing.sort_unstable();
     missing.iter().rev().for_each(|(path, reason)| findings.condemn(path, reason, 0));
 }

@@ -27,7 +27,7 @@ pub(crate) struct Redo(OrderedMap<LogId, PendingRedo>);
 pub(crate) struct PendingRedo {
     /// In the order of their offsets. There is a gap where the log has forced its own file.
     frames: Vec<u8>,
-    /// The offset behind the last frame. Everything below was durable.
+    /// The offset after the last frame. Everything below was durable.
     pub(crate) end: u64,
     /// The committed offsets of its groups.
     pub(crate) groups: OrderedMap<String, u64>,

@@ -183,7 +183,7 @@ pub(crate) async fn start(
     })
 }
 
-/// Lets each work queue go on behind the sequences that its dead letters and their retries have (P6).
+/// Lets each work queue go on after the sequences that its dead letters and their retries have (P6).
 ///
 /// Crash story: a repair, or the loss of a disk, set a journal back, but not its dead letters. The next letter got the
 /// id of an earlier one. It was taken for a duplicate, so its job was confirmed without being stored.

@@ -345,7 +345,7 @@ impl FailedJobsRequest {
         self.range.start = first;
         let (from, max) = (Vec::from([(dead.clone(), ReadFrom::Offset(first))]), AT_ONCE.min(self.range.end - first));
         let mut messages = client.call(command::Read { from, max, wait_ms: 0, meta: true }).await?;
-        // The list of open letters says nothing about those behind it.
+        // The list of open letters says nothing about those after it.
         let (mut end, known) = (first, first + AT_ONCE);
         messages.for_each(|item| match item {
             Item::Message { offset, .. } if offset < known => end = offset + 1,

@@ -63,7 +63,7 @@ pub(super) fn judge(
     Ok(())
 }
 
-/// A batch behind one that is to be tried again is not out of order. librdkafka would raise its epoch, and send the
+/// A batch after one that is to be tried again is not out of order. librdkafka would raise its epoch, and send the
 /// batches that wait for copies as new ones (P16).
 fn judge_retry(history: &mut History, client: usize, log: usize, batch: usize, outcome: &Outcome) -> Check {
     let before = history.logs[log].batch_to_retry.remove(&client);

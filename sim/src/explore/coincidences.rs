@@ -243,7 +243,7 @@ impl World {
         Ok(Some(Key { log, name, offset, neighbours: offset + 1..offset + count }))
     }
 
-    /// Returns the offset of the tombstone. The log doubles behind it, so that a pass is due.
+    /// Returns the offset of the tombstone. The log doubles after it, so that a pass is due.
     fn delete_key(&mut self, key: &Key) -> Flow<Option<u64>> {
         let headers = vec![(NUMBER_HEADER.to_owned(), self.history.messages.len().to_string())];
         let tombstone = MessageContent { key: Some(key.name.clone()), value: String::new(), headers };

@@ -17,7 +17,7 @@ pub struct Api {
     /// Those that the broker has to offer.
     pub versions: RangeInclusive<i16>,
     pub(super) flexible_from: i16,
-    /// The fields behind the header.
+    /// The fields after the header.
     pub request: Vec<Field>,
     pub(super) response: Vec<Field>,
 }

@@ -157,7 +157,7 @@ fn p20_the_scrub_brings_no_deleted_value_back() {
     }
 }
 
-/// The value comes back behind a tombstone that is still there. The next pass must remove it again first.
+/// The value comes back after a tombstone that is still there. The next pass must remove it again first.
 #[test]
 fn p20_a_tombstone_outlives_a_value_that_healing_has_fetched() {
     let mut machine = machine(2);

@@ -445,7 +445,7 @@ fn settings_of_new(
     if name == layout::KAFKA_COMMITS {
         return Err(only_for_commits());
     }
-    // Its messages must not begin anew by mistake, and nobody would read those behind the last partition.
+    // Its messages must not begin anew by mistake, and nobody would read those after the last partition.
     if partitions.topics().addressed(name).is_some() {
         return Err(partitions.missing(name));
     }

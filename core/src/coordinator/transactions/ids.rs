@@ -25,7 +25,7 @@ const GROUP_BYTES: usize = 1536;
 const PARTITION_BYTES: usize = 32;
 const OFFSET_BYTES: usize = 320;
 
-/// See the module. To change an entry's state or times, [take](TransactionalIds::take) it and
+/// All transactional ids. To change an entry's state or times, [take](TransactionalIds::take) it and
 /// [put](TransactionalIds::put) it back.
 pub(super) struct TransactionalIds {
     pub(super) entries: OrderedMap<Arc<str>, Box<IdEntry>>,

@@ -15,7 +15,7 @@ use alloc::vec::Vec;
 /// So many markers are tried again whenever some log has got room (P13). The timer tries all.
 const RETRIES_MAX: usize = 64;
 
-/// See the module. The logs count the memory, as that of open transactions.
+/// The markers that are still to be written. The logs count the memory, as that of open transactions.
 #[derive(Default)]
 pub(super) struct MarkerQueue {
     /// Those that wait for room.

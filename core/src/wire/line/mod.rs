@@ -234,7 +234,7 @@ impl LineCodec {
                     if let Err(error) = self.newline_behind_body(input, &transaction::VERB) {
                         return Next::Broken(error);
                     }
-                    // Otherwise the parts behind the count would run one by one (P21).
+                    // Otherwise the parts after the count would run one by one (P21).
                     if body.pieces().iter().rev().find_map(|piece| piece.last()).is_some_and(|last| *last != b'\n') {
                         self.state = LineState::Broken;
                         return Next::Broken(transaction::cut_off());

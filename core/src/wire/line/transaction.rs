@@ -30,7 +30,7 @@ pub(super) fn cut_off() -> RequestError {
     ))
 }
 
-/// Makes a transaction of what `next` finds in its body. `None`: the body has ended behind a whole request.
+/// Makes a transaction of what `next` finds in its body. `None`: the body has ended after a whole request.
 pub(super) fn body(
     level: Level,
     mut next: impl FnMut() -> Option<Result<Next, RequestError>>,

@@ -168,7 +168,7 @@ impl<'a> Words<'a> {
         if self.takes("default") { Ok(None) } else { self.positive("the lease in ms").map(Some) }
     }
 
-    /// One offset, and all numbers behind it.
+    /// One offset, and all numbers after it.
     pub(super) fn offsets(&mut self) -> Result<Vec<u64>, RequestError> {
         let mut offsets = Vec::from([self.number("the offset")?]);
         while self.clone().next().is_some_and(|word| word[0].is_ascii_digit()) {

@@ -105,7 +105,7 @@ static REFUSED: [(&[&str], &str); 8] = [
 /// The publish whose reply is an id.
 const XADD: &str = "XADD";
 
-/// Appends the words of a publish to a line, as the line protocol has them behind the verb, and returns the body.
+/// Appends the words of a publish to a line, as the line protocol has them after the verb, and returns the body.
 type ReadPublish = fn(&mut Vec<u8>, &Bytes, Strings<'_>) -> Result<Body, RequestError>;
 
 /// The verbs that publish. Here they have another usage than in the line protocol, because an argument can hold any bytes.
@@ -217,7 +217,7 @@ impl Commands {
         Some((topic, attributes, value, piece.len() - rest.len()))
     }
 
-    /// What a command means on its own. `strings` are those behind its name.
+    /// What a command means on its own. `strings` are those after its name.
     #[inline]
     fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<ParsedCommand, RequestError> {
         let is_name = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());

@@ -16,7 +16,7 @@ pub(super) struct Entries {
 }
 
 impl Entries {
-    /// Adds the messages below `end`. Returns the offset behind all messages and gaps: Redis does not say what was removed.
+    /// Adds the messages below `end`. Returns the offset after all messages and gaps: Redis does not say what was removed.
     pub(super) fn add(&mut self, messages: &Messages, end: u64) -> Option<u64> {
         let mut behind = None;
         messages.for_each(|item| match item {

@@ -94,7 +94,7 @@ fn records_in(log: &str, frame: &Frame<'_>) -> Vec<Record> {
     values.into_iter().map(|(offset, content)| Record { log: log.into(), offset, content }).collect()
 }
 
-/// The valid frames of a segment, also those behind damage.
+/// The valid frames of a segment, also those after damage.
 pub(super) fn frames(bytes: &[u8], salt: Salt) -> impl Iterator<Item = Frame<'_>> {
     let mut at = 0;
     std::iter::from_fn(move || {

@@ -1,5 +1,5 @@
 //! Decay in the last forced batch looks like a torn tail if nothing shows that it was forced (docs/file-format.md,
-//! "What cannot be detected"). Then the whole messages behind it are lost too.
+//! "What cannot be detected"). Then the whole messages after it are lost too.
 
 use super::census::{self, Record};
 use crate::disk::SimDisk;
@@ -14,7 +14,7 @@ use plimsoll_core::format::offset_file::parse_offset;
 use plimsoll_core::format::watermark::Watermark;
 
 impl World {
-    /// Counts the messages behind such damage as destroyed by it.
+    /// Counts the messages after such damage as destroyed by it.
     pub(super) fn give_up_what_looks_torn(&mut self) {
         if self.extent().destroyed.is_empty() {
             return;

@@ -245,7 +245,7 @@ async fn prepare(
     Ok(command::Append { place, publish, options })
 }
 
-/// A broker can begin to serve between two batches that are on their way. So it also refuses those behind a refused
+/// A broker can begin to serve between two batches that are on their way. So it also refuses those after a refused
 /// one, until the producer goes back: that always begins at its first batch without an acknowledgement.
 fn keep_order_of_redirected(
     exchange: &Exchange,
@@ -328,7 +328,7 @@ fn remember_refused_batch(exchange: &Exchange, key: (TopicPartition, u64), seque
         [NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE];
     let connection = &mut *exchange.connection.borrow_mut();
     if let Some(earlier) = connection.refused.get_mut(&key) {
-        // A batch that has waited for copies can fail after those behind it, and changes nothing for them.
+        // A batch that has waited for copies can fail later than those after it, and changes nothing for them.
         if sequence < earlier.first {
             return;
         }

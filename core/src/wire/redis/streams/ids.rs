@@ -1,6 +1,6 @@
 //! The ids of messages, and the places between them.
 //!
-//! The id of a message is `<offset>-1`. It is not `<offset>-0`, because a client that reads everything behind `0-0` would miss the first message.
+//! The id of a message is `<offset>-1`. It is not `<offset>-0`, because a client that reads everything after `0-0` would miss the first message.
 
 use super::words::{StreamKey, StreamWords};
 use super::{RunningCommand, error_of_redis, unless};
@@ -93,7 +93,7 @@ impl StreamPosition {
 }
 
 impl RunningCommand {
-    /// The offset of the message behind a place. A large number behind the end of the stream can only be a time.
+    /// The offset of the message after a place. A large number after the end of the stream can only be a time.
     pub(super) async fn offset(
         &self,
         key: &StreamKey,

@@ -27,7 +27,7 @@ const STREAMS_MAX: usize = 10_000;
 const STREAM_BYTES: usize = 2048;
 
 impl RunningCommand {
-    /// Runs a request for messages, and adds those below `end`. Returns the offset behind what was read. `None`: nothing.
+    /// Runs a request for messages, and adds those below `end`. Returns the offset after what was read. `None`: nothing.
     pub(super) async fn collect(
         &self,
         command: impl Command<Output = Messages>,
