@@ -27,7 +27,7 @@ fn filled(partitions: u32) -> Kafka {
 }
 
 fn with_settings(change: impl FnOnce(&mut Config)) -> Kafka {
-    let mut config = Config::from(plain());
+    let mut config = plain();
     change(&mut config);
     let mut h = Harness::with_disk(config, NaiveDisk::default());
     h.start();

@@ -378,7 +378,7 @@ fn p24_a_transaction_can_have_more_partitions_than_a_native_one_has_parts() {
 #[test]
 fn p24_offsets_take_effect_at_the_commit_and_no_deletion_or_expiry_overtakes_them() {
     for (commits, expected) in [(COMMIT, 1), (ABORT, 7)] {
-        let mut config = Config::from(plain());
+        let mut config = plain();
         config.kafka_group_expiry_ms = 1000;
         let (mut k, producer) = with_open(config);
         assert_eq!(k.commit(INPUT, json!({"offset": 7})), 0);
@@ -459,7 +459,7 @@ fn p24_a_producer_that_has_timed_out_gets_the_next_epoch_unless_it_has_a_success
 
 #[test]
 fn p22_only_idle_ids_expire() {
-    let mut config = Config::from(plain());
+    let mut config = plain();
     config.transactional_id_expiry_ms = 1000;
     let (mut k, producer) = with_open(config);
     let idle = Vec::from_iter((0..300).map(|number| k.txn_init(&format!("idle {number}"))));
@@ -472,7 +472,7 @@ fn p22_only_idle_ids_expire() {
 
 #[test]
 fn p13_many_ids_leave_memory_to_others_and_expire_early() {
-    let mut config = Config::from(Config { memory_bytes: 1 << 20, ..plain() });
+    let mut config = Config { memory_bytes: 1 << 20, ..plain() };
     config.transaction_timeout_ms_max = TIMEOUT_MS;
     let (mut k, producer) = with_open(config);
     let error = (0..300).find_map(|number| k.txn_try_init(&format!("{number:01000}"), 1000).err());

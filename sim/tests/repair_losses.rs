@@ -89,8 +89,7 @@ fn served(disk: &NaiveDisk) -> Served {
 }
 
 fn repair(disk: &mut NaiveDisk, options: Options, commits_others: Option<bool>) -> Repair {
-    let mut decisions = Decisions::default();
-    decisions.commits_others = commits_others;
+    let decisions = Decisions { commits_others, ..Decisions::default() };
     run_tool(Repairer::new(None, options, decisions), disk).expect("a repair")
 }
 

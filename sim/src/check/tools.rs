@@ -71,8 +71,7 @@ impl ToolSetup<'_> {
         let mut changes_max = 1;
         let repaired = loop {
             let options = Options { in_place: true, advice: "repeat it".into(), ..Options::default() };
-            let mut decisions = Decisions::default();
-            decisions.commits_others = Some(false);
+            let decisions = Decisions { commits_others: Some(false), ..Decisions::default() };
             let repairer = Repairer::new(None, options, decisions);
             match self.run_tool(repairer, &mut disk, changes_max) {
                 Some(repaired) => break repaired,

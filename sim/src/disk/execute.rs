@@ -65,11 +65,11 @@ impl SimDisk {
             _ => {
                 assert!(!matches!(fault, Some(Fault::Force(_))), "only a force fails as a force: {effect:?}");
                 if let Some(Fault::Error(kind)) = fault {
-                    return Err(failure(kind.into(), "injected failure of", effect));
+                    return Err(failure(kind, "injected failure of", effect));
                 }
                 let done = self.look_or_name(seq, effect)?;
                 match fault {
-                    Some(Fault::Partial { kind, .. }) => Err(failure(kind.into(), "injected failure after", effect)),
+                    Some(Fault::Partial { kind, .. }) => Err(failure(kind, "injected failure after", effect)),
                     _ => Ok(done),
                 }
             }
@@ -163,8 +163,8 @@ impl SimDisk {
         let ino = self.handle(*file)?.ino;
         let (part, mut failed) = match fault {
             None => (u64::MAX, None),
-            Some(Fault::Error(kind)) => (0, Some(failure(kind.into(), "injected failure of", effect))),
-            Some(Fault::Partial { kind, bytes }) => (bytes, Some(failure(kind.into(), "injected failure in", effect))),
+            Some(Fault::Error(kind)) => (0, Some(failure(kind, "injected failure of", effect))),
+            Some(Fault::Partial { kind, bytes }) => (bytes, Some(failure(kind, "injected failure in", effect))),
             Some(Fault::Force(_)) => panic!("only a force fails as a force: {effect:?}"),
         };
         let unit = self.unit();
@@ -223,9 +223,7 @@ impl SimDisk {
                 return Ok(Outcome::Done);
             }
             Some(Fault::Force(how)) => (how, IoErrorKind::Other),
-            Some(Fault::Error(kind) | Fault::Partial { kind, .. }) => {
-                (self.options.profile.failed_force[0], kind.into())
-            }
+            Some(Fault::Error(kind) | Fault::Partial { kind, .. }) => (self.options.profile.failed_force[0], kind),
         };
         if how == FailedForce::ReportedLate {
             self.commit_file(seq, ino);
@@ -317,7 +315,7 @@ impl SimDisk {
                     let dir = self.dirs.get_mut(&of).expect("a dirty directory");
                     Arc::make_mut(dir).mark(NameDurability::Soft, |_| true);
                 }
-                return Err(error(kind.into(), "injected failure of a directory force of", dir));
+                return Err(error(kind, "injected failure of a directory force of", dir));
             }
             Some(Fault::Force(_)) => panic!("a directory force fails by Fault::Error"),
         }

@@ -2,7 +2,7 @@
 
 use super::{config, started_with_store};
 use crate::kafka_client::{at, only_partition, record, request};
-use plimsoll_core::config::{Config, XaddLevel};
+use plimsoll_core::config::XaddLevel;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
@@ -19,7 +19,7 @@ const MESSAGES: usize = 240;
 
 /// A broker with a store, the topic `small`, and a client.
 pub(super) fn serving(memory_bytes: u64) -> (Machine, ConnectionId) {
-    let (mut config, options) = (Config::from(config()), Options::new(&POSIX));
+    let (mut config, options) = (config(), Options::new(&POSIX));
     (config.memory_bytes, config.segment_bytes) = (memory_bytes, 1 << 30);
     config.xadd_level = XaddLevel::Replicated;
     let mut machine = Machine::new(config, Needed::Majority, 1, &options).with_lowered_levels();

@@ -1,7 +1,6 @@
 //! `--store-interval` trades the delay of `REPLICATED` for fewer uploads.
 
 use super::{config, started_with_store};
-use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::ConnectionId;
 use plimsoll_sim::copies::{Ended, Machine, Reach, Store};
@@ -10,7 +9,7 @@ use plimsoll_sim::disk::{Options, POSIX, Seeded};
 const MS: u64 = 1_000_000;
 
 fn serving(interval_ms: u64) -> (Machine, ConnectionId) {
-    let (mut config, options) = (Config::from(config()), Options::new(&POSIX));
+    let (mut config, options) = (config(), Options::new(&POSIX));
     (config.store_interval_ms, config.segment_bytes) = (interval_ms, 1 << 30);
     let mut machine = Machine::new(config, Needed::Majority, 1, &options).with_lowered_levels();
     machine.store = Some(Reach::new(&Store::new(&options), Seeded::new(0, 0)));
