@@ -82,7 +82,7 @@ pub struct Measured {
 const BUCKETS_MAX: usize = 18;
 
 /// The bounds for times, in nanoseconds: 50 µs to 10 s.
-pub static TIMES_NS: [u64; 17] = [
+pub(crate) static TIMES_NS: [u64; 17] = [
     50_000,
     100_000,
     250_000,
@@ -103,7 +103,7 @@ pub static TIMES_NS: [u64; 17] = [
 ];
 
 /// The bounds for numbers of messages.
-pub static COUNTS: [u64; 13] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
+pub(crate) static COUNTS: [u64; 13] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
 
 /// Counts observations in buckets with fixed bounds.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -117,12 +117,12 @@ pub struct Histogram {
 
 impl Histogram {
     /// A histogram of times. They are observed in nanoseconds and told in seconds.
-    pub fn of_times() -> Histogram {
+    pub(crate) fn of_times() -> Histogram {
         Histogram { bounds: &TIMES_NS, places: 9, counts: [0; BUCKETS_MAX + 1], sum: 0 }
     }
 
     /// A histogram of numbers of messages.
-    pub fn of_counts() -> Histogram {
+    pub(crate) fn of_counts() -> Histogram {
         Histogram { bounds: &COUNTS, places: 0, counts: [0; BUCKETS_MAX + 1], sum: 0 }
     }
 

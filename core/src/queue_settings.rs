@@ -9,7 +9,7 @@ pub type QueueDefinition = SettingRow<QueueSetting>;
 /// What was set for one work queue.
 pub type QueueSettings = SettingValues<QueueSetting, { QueueSetting::COUNT }>;
 /// A change to some of a queue's settings.
-pub type QueueChange = SettingChange<QueueSetting, { QueueSetting::COUNT }>;
+pub(crate) type QueueChange = SettingChange<QueueSetting, { QueueSetting::COUNT }>;
 
 const TIME: Unit = Unit::Or("off", &Unit::Milliseconds);
 

@@ -185,7 +185,7 @@ impl<K, const N: usize> fmt::Debug for SettingValues<K, N> {
 
 /// A change to some settings of a table with `N` rows.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct SettingChange<K, const N: usize> {
+pub(crate) struct SettingChange<K, const N: usize> {
     /// `None` leaves a setting as it is, and `Some(None)` unsets it.
     edits: [Option<Option<u64>>; N],
     key: PhantomData<K>,

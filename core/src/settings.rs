@@ -17,7 +17,7 @@ pub type Definition = SettingRow<Setting>;
 /// What was set for one topic, or in the broker for all topics.
 pub type Settings = SettingValues<Setting, SETTING_COUNT>;
 /// A change to some of a topic's settings.
-pub type Change = SettingChange<Setting, SETTING_COUNT>;
+pub(crate) type Change = SettingChange<Setting, SETTING_COUNT>;
 
 /// How many settings there are.
 pub(crate) const SETTING_COUNT: usize = Setting::COUNT;
@@ -165,11 +165,11 @@ pub(crate) fn effective(topic: &Settings, broker: &Settings, row: &Definition) -
 
 /// What holds for one topic, ready to be asked at every message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Policy([u64; SETTING_COUNT]);
+pub(crate) struct Policy([u64; SETTING_COUNT]);
 
 impl Policy {
     /// The values that hold.
-    pub fn new(topic: &Settings, broker: &Settings) -> Policy {
+    pub(crate) fn new(topic: &Settings, broker: &Settings) -> Policy {
         let mut policy = Policy(all_effective(topic, broker).map(|(_, value, _)| value));
         if policy.get(Setting::Compact) == 1 {
             for retention in [Setting::RetainMs, Setting::RetainBytes, Setting::RetainConsumed] {
@@ -181,13 +181,13 @@ impl Policy {
 
     /// A number or a choice.
     #[inline]
-    pub fn get(&self, setting: Setting) -> u64 {
+    pub(crate) fn get(&self, setting: Setting) -> u64 {
         self.0[setting as usize]
     }
 
     /// A number of which 0 means that there is no such bound.
     #[inline]
-    pub fn bound(&self, setting: Setting) -> Option<u64> {
+    pub(crate) fn bound(&self, setting: Setting) -> Option<u64> {
         Some(self.get(setting)).filter(|value| *value > 0)
     }
 }

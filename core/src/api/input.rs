@@ -117,7 +117,7 @@ impl Eq for Body {}
 
 /// Received bytes that have not been read as a request yet, in the pieces in which they were received.
 #[derive(Debug, Default)]
-pub struct Input {
+pub(crate) struct Input {
     pieces: VecDeque<Bytes>,
     length: usize,
     /// The size of the last piece when it was received. As long as a part of it is here, all of it is in memory.
@@ -131,7 +131,7 @@ const JOINED_BYTES_MAX: usize = 4096;
 
 impl Input {
     /// Appends received bytes.
-    pub fn push(&mut self, bytes: Bytes) {
+    pub(crate) fn push(&mut self, bytes: Bytes) {
         if bytes.is_empty() {
             return;
         }
@@ -154,7 +154,7 @@ impl Input {
     }
 
     /// The number of bytes.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.length
     }
 
@@ -181,24 +181,25 @@ impl Input {
     }
 
     /// Whether there are no bytes.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.length == 0
     }
 
     /// The first piece. Empty if there is none.
-    pub fn first_piece(&self) -> &[u8] {
+    pub(crate) fn first_piece(&self) -> &[u8] {
         self.pieces.front().map_or(&[], |piece| &piece[..])
     }
 
     /// The pieces in order.
-    pub fn pieces(&self) -> impl Iterator<Item = &Bytes> {
+    #[cfg(test)]
+    pub(crate) fn pieces(&self) -> impl Iterator<Item = &Bytes> {
         self.pieces.iter()
     }
 
     /// The position of the first `byte` at or after `from`. Its cost depends only on the number of bytes after `from`,
     /// not on those before it.
     #[inline]
-    pub fn find(&self, byte: u8, from: usize) -> Option<usize> {
+    pub(crate) fn find(&self, byte: u8, from: usize) -> Option<usize> {
         match self.first_piece().get(from..).and_then(|rest| memchr::memchr(byte, rest)) {
             Some(found) => Some(from + found),
             None => self.find_behind_first(byte, from),
@@ -226,7 +227,7 @@ impl Input {
 
     /// The byte at this position. Panics if there is none.
     #[inline]
-    pub fn byte(&self, position: usize) -> u8 {
+    pub(crate) fn byte(&self, position: usize) -> u8 {
         let mut rest = position;
         for piece in &self.pieces {
             match piece.get(rest) {
@@ -237,22 +238,13 @@ impl Input {
         panic!("byte {position} of {}", self.length)
     }
 
-    /// Whether it begins with these bytes.
-    pub fn starts_with(&self, bytes: &[u8]) -> bool {
-        match self.first_piece() {
-            piece if piece.first() != bytes.first() => false,
-            piece if piece.len() >= bytes.len() => piece.starts_with(bytes),
-            piece => bytes.starts_with(piece) && self.pieces().flatten().take(bytes.len()).eq(bytes),
-        }
-    }
-
     /// Copies the first bytes into `out`, as many as fit. Returns how many it has copied.
-    pub fn peek(&self, out: &mut [u8]) -> usize {
+    pub(crate) fn peek(&self, out: &mut [u8]) -> usize {
         self.peek_at(0, out)
     }
 
     /// The same for the bytes at this position.
-    pub fn peek_at(&self, position: usize, out: &mut [u8]) -> usize {
+    pub(crate) fn peek_at(&self, position: usize, out: &mut [u8]) -> usize {
         let (mut skipped, mut filled) = (position, 0);
         for piece in &self.pieces {
             if filled == out.len() {
@@ -272,7 +264,7 @@ impl Input {
 
     /// Removes and returns the first `n` bytes, without a copy. Panics if there are fewer.
     #[inline]
-    pub fn take(&mut self, n: usize) -> Body {
+    pub(crate) fn take(&mut self, n: usize) -> Body {
         match self.pieces.front() {
             Some(piece) if n <= piece.len() => Body::One(self.take_of_first(n)),
             _ => Body::Many(self.take_pieces(n)),
@@ -293,7 +285,7 @@ impl Input {
 
     /// Removes and returns the first `n` bytes in one piece. Copies them only if they were received in several pieces.
     /// Panics if there are fewer.
-    pub fn take_joined(&mut self, n: usize) -> Bytes {
+    pub(crate) fn take_joined(&mut self, n: usize) -> Bytes {
         match self.take(n) {
             Body::One(piece) => piece,
             Body::Many(pieces) => {
@@ -309,7 +301,7 @@ impl Input {
 
     /// Drops the first `n` bytes, or all bytes if there are fewer. Returns how many it has dropped.
     #[inline]
-    pub fn skip(&mut self, n: usize) -> usize {
+    pub(crate) fn skip(&mut self, n: usize) -> usize {
         match self.pieces.front_mut() {
             Some(piece) if n < piece.len() => piece.advance(n),
             _ => return self.skip_pieces(n),

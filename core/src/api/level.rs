@@ -34,7 +34,7 @@ pub struct LevelDefinition {
 }
 
 /// All levels, the least safe first.
-pub static LEVELS: [LevelDefinition; ROWS.len()] = ROWS;
+pub(crate) static LEVELS: [LevelDefinition; ROWS.len()] = ROWS;
 
 const ROWS: [LevelDefinition; 4] = [
     LevelDefinition { level: Level::Accepted, word: "ACCEPTED", mark: "next", needs_force: false, needs_copies: false },
@@ -72,7 +72,7 @@ impl Level {
         LEVELS.iter().filter(|row| !row.needs_copies).map(|row| row.level)
     }
 
-    /// The row of the level in [`LEVELS`].
+    /// The row of the level in `LEVELS`.
     pub fn definition(self) -> &'static LevelDefinition {
         &LEVELS[self as usize]
     }

@@ -11,7 +11,7 @@ use core::ops::Range;
 
 /// Messages in the order in which they are delivered, and the gaps between them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Messages {
+pub(crate) struct Messages {
     parts: Vec<MessagesPart>,
     count: u64,
     /// For a work queue: how often each message was handed out. Otherwise empty.
@@ -51,7 +51,7 @@ pub(crate) enum Isolation {
 
 /// One entry of a reply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Item<'a> {
+pub(crate) enum Item<'a> {
     /// The messages after this entry come from this topic. Used only if the request named several topics, or a
     /// partition.
     Topic(&'a str),
@@ -75,7 +75,7 @@ pub enum Item<'a> {
 
 impl Messages {
     /// How many messages there are. Gaps don't count.
-    pub fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         self.count
     }
 
@@ -87,7 +87,7 @@ impl Messages {
     }
 
     /// Whether there are neither messages nor gaps.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.parts.is_empty()
     }
 
@@ -236,7 +236,7 @@ impl Messages {
 
     /// Calls `visit` for each entry, in order.
     #[inline]
-    pub fn for_each(&self, mut visit: impl FnMut(Item<'_>)) {
+    pub(crate) fn for_each(&self, mut visit: impl FnMut(Item<'_>)) {
         self.for_each_stored(
             #[inline(always)]
             |item| match item {

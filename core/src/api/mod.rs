@@ -22,8 +22,7 @@ pub(crate) use crate::format::transactional_id::ProducerEpoch;
 pub(crate) use assignment::{Assignment, subscribed_topics};
 pub(crate) use broker_config::{BrokerConfig, broker_configs};
 pub(crate) use change::{UnreplicatedReply, may_mean_done, not_replicated};
-pub(crate) use data::arguments::name_of;
-pub use data::arguments::{Awaited, Claim, OperationId, ReadFrom, SeekTo, WaitingKind};
+pub(crate) use data::arguments::{Awaited, Claim, OperationId, ReadFrom, SeekTo, WaitingKind, name_of};
 pub(crate) use data::jobs::{
     DeadLetterIds, DoneJob, JobFailure, JobInQueue, JobStage, JobState, JobStep, SearchResult,
 };
@@ -41,19 +40,21 @@ pub(crate) use data::modern_groups::{
     MemberHeartbeat, QueueProgress, RecordChange, ResolvedTopics, SessionView, StoreWait, TopicAssignment,
 };
 pub(crate) use data::schedules::{ScheduleFilter, ScheduleView};
+pub(crate) use data::status::{ConsumerStatus, Hello, ScrubStatus, WaitingState};
 pub use data::status::{
-    ConsumerStatus, GroupStatus, Hello, JobCounts, PendingState, PendingStatus, QueueLimit, QueueStatus, RunTime,
-    ScrubStatus, TopicStatus, WaitingState,
+    GroupStatus, JobCounts, PendingState, PendingStatus, QueueLimit, QueueStatus, RunTime, TopicStatus,
 };
 pub(crate) use data::topics::{
     LogContents, LogDescription, LogOffsets, NewQueue, PartitionLabel, PartitionList, PartitionName, QueueContents,
     QueueScope, SettingValue,
 };
 pub(crate) use group_config::{GroupConfig, GroupValues, ShareStart};
-pub use input::{Body, BodyReader, Input};
-pub use level::{ByLevel, LEVELS, Level};
+pub(crate) use input::Input;
+pub use input::{Body, BodyReader};
+pub(crate) use level::LEVELS;
+pub use level::{ByLevel, Level};
 pub(crate) use messages::{Isolation, StoredItem};
-pub use messages::{Item, Messages};
+pub(crate) use messages::{Item, Messages};
 pub use publish::{Attributes, Content, Publish, TopicRef};
 pub(crate) use queries::{PARTITION_METADATA_BYTES, ResultSize};
 pub(crate) use reply::Reply;

@@ -16,9 +16,9 @@ pub(super) const FLAGS_FROM: usize = 5;
 pub(super) const MARKER_RECORD_BYTES: usize = 17;
 /// The most bytes of a batch's records, unpacked and as plain messages: the largest message, with the lengths of a
 /// thousand headers. Its dead letter still fits into a frame.
-pub const UNPACKED_BYTES_MAX: usize = (16 << 20) + (8 << 10);
+pub(crate) const UNPACKED_BYTES_MAX: usize = (16 << 20) + (8 << 10);
 /// The most records of a batch. That can be more than its frame has bytes.
-pub const RECORDS_MAX: u32 = (UNPACKED_BYTES_MAX / RECORD_BYTES_MIN) as u32;
+pub(crate) const RECORDS_MAX: u32 = (UNPACKED_BYTES_MAX / RECORD_BYTES_MIN) as u32;
 pub(crate) const RECORD_BYTES_MIN: usize = 7;
 /// The bits of a producer id. With the epoch and one bit that is always set, they are no id that was made from a text.
 pub(crate) const PRODUCER_BITS: u32 = 47;

@@ -79,7 +79,7 @@ impl Membership {
     }
 
     /// How many directories a start or a new run needs, so that one of them has every message that was answered `REPLICATED`.
-    pub fn enough(&self) -> u64 {
+    pub(crate) fn enough(&self) -> u64 {
         (self.directories + 1).saturating_sub(self.needed)
     }
 

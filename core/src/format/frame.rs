@@ -23,12 +23,12 @@ pub const LENGTH_MIN: u32 = PREFIX_BYTES as u32 + 1;
 pub const LENGTH_MAX: u32 = (16 << 20) + (64 << 10);
 /// The highest limit that can be configured for the size of a published batch. The messages take more bytes in the
 /// frame than in the request. In the worst case a header without a value takes 7 bytes instead of 5.
-pub const BATCH_BYTES_CEILING: u32 = 8 << 20;
+pub(crate) const BATCH_BYTES_CEILING: u32 = 8 << 20;
 const _: () = assert!((BATCH_BYTES_CEILING / 2 * 3) as usize + PREFIX_BYTES + 4 + 12 < LENGTH_MAX as usize);
 /// How many bytes a stored message takes in addition to its value, key and headers.
 pub const OVERHEAD_BYTES: usize = HEADER_BYTES + PREFIX_BYTES;
 /// The largest lag. It means "this or more", so it is no evidence (see [`Frame::evidence`]).
-pub const LAG_SATURATED: u32 = u32::MAX;
+pub(crate) const LAG_SATURATED: u32 = u32::MAX;
 
 /// The id of a log: 16 random bytes.
 pub type LogId = [u8; 16];
@@ -132,7 +132,7 @@ impl<'a> Frame<'a> {
     /// Calls `visit` with each of its messages and their offsets, until that returns false, and returns whether it
     /// never did. `None`: as for [`Frame::messages`]. That iterator costs more than a small message.
     #[inline]
-    pub fn visit_messages(&self, mut visit: impl FnMut(u64, Message<'a>) -> bool) -> Option<bool> {
+    pub(crate) fn visit_messages(&self, mut visit: impl FnMut(u64, Message<'a>) -> bool) -> Option<bool> {
         if !self.kind.is_batch() {
             return Some(visit(self.offset, Message::parse(self.payload)?));
         }
@@ -333,7 +333,7 @@ fn count_with_gaps(kind: Kind, mut value: &[u8]) -> Option<u64> {
 
 /// Appends a frame to `out`. The function `body` appends everything after the 13-byte prefix.
 ///
-/// `durable` is the current durable watermark, from which the lag is computed. The lag is at most [`LAG_SATURATED`].
+/// `durable` is the current durable watermark, from which the lag is computed. The lag is at most `LAG_SATURATED`.
 pub fn encode(
     out: &mut Vec<u8>,
     salt: Salt,
@@ -373,7 +373,7 @@ pub const PADDING_BYTES_MIN: u64 = HEADER_BYTES as u64 + LENGTH_MIN as u64;
 
 /// How many bytes of padding are needed if the frames end at `position` before a force: 0, or enough for a complete
 /// frame.
-pub fn padding_bytes(position: u64, pad_forces: u32) -> u64 {
+pub(crate) fn padding_bytes(position: u64, pad_forces: u32) -> u64 {
     let unit = u64::from(pad_forces);
     if unit == 0 || position.is_multiple_of(unit) {
         return 0;
@@ -382,7 +382,7 @@ pub fn padding_bytes(position: u64, pad_forces: u32) -> u64 {
     if gap >= PADDING_BYTES_MIN { gap } else { gap + unit }
 }
 
-/// Appends a padding frame of exactly `size` bytes (from [`padding_bytes`]).
+/// Appends a padding frame of exactly `size` bytes (from `padding_bytes`).
 pub fn encode_padding(out: &mut Vec<u8>, salt: Salt, offset: u64, durable: u64, timestamp_ms: i64, size: u64) {
     let fill = size as usize - OVERHEAD_BYTES;
     encode(out, salt, offset, durable, Kind::Padding as u8, timestamp_ms, |out| out.resize(out.len() + fill, 0));

@@ -12,7 +12,7 @@ pub const DELAY: &str = "plimsoll-delay";
 /// The message is due at this time, in milliseconds since 1970.
 pub const AT: &str = "plimsoll-at";
 /// The message is only for the work queue of this name.
-pub const QUEUE: &str = "plimsoll-queue";
+pub(crate) const QUEUE: &str = "plimsoll-queue";
 /// The beginning of the names of the headers that the broker adds to a dead letter.
 pub(crate) const DEAD: &str = "dead-";
 
@@ -26,7 +26,7 @@ pub fn due_ms<N: AsRef<[u8]>>(headers: impl Iterator<Item = (N, N)>, accepted_ms
     Due::default().with(headers).time_ms(accepted_ms)
 }
 
-/// Whether it is [`DELAY`], [`AT`] or [`QUEUE`]. Compaction leaves a message with such a header alone.
+/// Whether it is [`DELAY`], [`AT`] or `QUEUE`. Compaction leaves a message with such a header alone.
 #[inline]
 pub fn is_header(name: &[u8]) -> bool {
     name.starts_with(PREFIX) && [DELAY, AT, QUEUE].iter().any(|known| known.as_bytes() == name)

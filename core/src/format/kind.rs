@@ -29,18 +29,18 @@ pub enum Kind {
 }
 
 /// Flag in the kind byte: a producer id u64 and sequence u32 follow.
-pub const HAS_PRODUCER: u8 = 0x10;
+pub(crate) const HAS_PRODUCER: u8 = 0x10;
 /// Flag in the kind byte: a key follows (u32 length, bytes).
-pub const HAS_KEY: u8 = 0x20;
+pub(crate) const HAS_KEY: u8 = 0x20;
 /// Flag in the kind byte: headers follow (u16 count, each u16 + name, u32 + value).
-pub const HAS_HEADERS: u8 = 0x40;
+pub(crate) const HAS_HEADERS: u8 = 0x40;
 /// Flag in the kind byte: further fields follow (u8 count, each a tag u8, u8 + value).
-pub const HAS_FIELDS: u8 = 0x80;
+pub(crate) const HAS_FIELDS: u8 = 0x80;
 
 impl Kind {
     /// Reads the kind from a kind byte. `None` if it is unknown: then a reader must refuse the frame.
     #[inline]
-    pub fn from_byte(byte: u8) -> Option<Kind> {
+    pub(crate) fn from_byte(byte: u8) -> Option<Kind> {
         match byte & 0x0f {
             0 => Some(Kind::Message),
             1 => Some(Kind::LostRun),

@@ -49,7 +49,7 @@ pub(crate) const STREAMS: &str = "topics/.streams";
 pub(crate) const STAGED_LIST: &str = "topics/.staged.tmp";
 /// Without copies: the directory with an empty file for each topic and work queue. Earlier versions would not keep it
 /// up to date, and its suffix makes them remove it.
-pub const KNOWN: &str = "topics/.known.tmp";
+pub(crate) const KNOWN: &str = "topics/.known.tmp";
 /// The commit log has the files of a topic of this name, which no topic can have.
 pub const COMMIT_LOG: &str = ".commit";
 /// The topic in which the offsets are stored that Kafka's groups commit.
@@ -73,9 +73,9 @@ pub const RELAY_RECORD: &str = "topics/.relay";
 /// With this file a standby finds out whether it has room for a takeover.
 pub(crate) const ROOM_PROBE: &str = "reserve.tmp";
 /// In an object store: the sign of life of the broker that uses it.
-pub const ALIVE: &str = "alive";
+pub(crate) const ALIVE: &str = "alive";
 /// In an object store: the directory that says where others have taken over.
-pub const TAKEN: &str = "taken";
+pub(crate) const TAKEN: &str = "taken";
 /// The directory with the messages that only this machine had when the other one of its pair took over.
 pub const SET_ASIDE: &str = "set-aside";
 /// The start creates this topic if it does not exist.
@@ -137,14 +137,14 @@ impl fmt::Display for LogName {
 }
 
 /// Whether the data directory may hold an entry of this name.
-pub fn is_data_entry(name: &str) -> bool {
+pub(crate) fn is_data_entry(name: &str) -> bool {
     [LOCK, SOCKET, FORMAT, BALLAST, RESERVE, SNAPSHOT, TOPICS, DAMAGED, REPAIRING].contains(&name)
         || [TOPICS_NEW, TOPICS_OLD, COPIES, COPIES_SPARE, HELD, SET_ASIDE, STAMP, OLD_PRIMARY, RELAY].contains(&name)
         || FOREIGN_ALLOWED.contains(&name)
 }
 
 /// The place of a path in the snapshot.
-pub fn in_snapshot(path: &str) -> String {
+pub(crate) fn in_snapshot(path: &str) -> String {
     format!("{SNAPSHOT}/{path}")
 }
 
@@ -232,7 +232,7 @@ pub(crate) fn is_of_omitted_copy(path: &str) -> bool {
 }
 
 /// The file that says where another broker has taken over from the directories with this id.
-pub fn taken(set: &[u8; 16]) -> String {
+pub(crate) fn taken(set: &[u8; 16]) -> String {
     format!("{TAKEN}/{:032x}", u128::from_be_bytes(*set))
 }
 
@@ -247,12 +247,12 @@ pub(crate) fn set_aside_list(folder: &str) -> String {
 }
 
 /// The folder in which a repair keeps the damaged files, each with the path that it had.
-pub fn damaged(repair: u64) -> String {
+pub(crate) fn damaged(repair: u64) -> String {
     format!("{DAMAGED}/{repair}")
 }
 
 /// The list of everything that a repair has found, in its folder.
-pub fn damage_index(folder: &str) -> String {
+pub(crate) fn damage_index(folder: &str) -> String {
     format!("{folder}/index")
 }
 
@@ -272,7 +272,7 @@ pub fn topic(name: &str) -> String {
 
 /// The path that a leftover would have if it were finished: `topics/orders` for `topics/orders.tmp`. `None` if it is
 /// not the directory of a topic or a work queue.
-pub fn left_behind(path: &str) -> Option<&str> {
+pub(crate) fn left_behind(path: &str) -> Option<&str> {
     let dir = path.strip_suffix(TMP)?;
     let mut names = dir.strip_prefix(TOPICS)?.strip_prefix('/')?.split('/');
     let is_topic = is_log_name(names.next()?);
@@ -296,7 +296,7 @@ pub fn log_toml(dir: &str) -> String {
 }
 
 /// The directories inside that of a topic or a work queue.
-pub fn inner_dirs(dir: &str) -> Vec<String> {
+pub(crate) fn inner_dirs(dir: &str) -> Vec<String> {
     if is_queue(dir) { Vec::from([log(dir)]) } else { Vec::from([log(dir), groups(dir), queues(dir)]) }
 }
 
@@ -326,17 +326,17 @@ pub fn producers(dir: &str) -> String {
 }
 
 /// Whether Plimsoll creates entries with this name in the directory of a topic.
-pub fn is_topic_entry(name: &str) -> bool {
+pub(crate) fn is_topic_entry(name: &str) -> bool {
     matches!(name, TOPIC_TOML | "watermark" | "producers" | "log" | "groups" | "queues")
 }
 
 /// Whether Plimsoll creates entries with this name in the directory of a work queue.
-pub fn is_queue_entry(name: &str) -> bool {
+pub(crate) fn is_queue_entry(name: &str) -> bool {
     matches!(name, QUEUE_TOML | "watermark" | "log")
 }
 
 /// Whether a path is inside the directory of a topic's ordered groups.
-pub fn is_of_groups(path: &str) -> bool {
+pub(crate) fn is_of_groups(path: &str) -> bool {
     path.contains("/groups/")
 }
 
@@ -351,7 +351,7 @@ pub fn index(dir: &str, base: u64) -> String {
 }
 
 /// The sidecar of the segment with this path.
-pub fn index_of(segment: &str) -> String {
+pub(crate) fn index_of(segment: &str) -> String {
     format!("{}{INDEX_SUFFIX}", segment.strip_suffix(LOG_SUFFIX).unwrap_or(segment))
 }
 
@@ -421,7 +421,7 @@ pub fn parse_segment(file_name: &str) -> Option<u64> {
 }
 
 /// The base offset in the file name of a sidecar (without its directory).
-pub fn parse_index(file_name: &str) -> Option<u64> {
+pub(crate) fn parse_index(file_name: &str) -> Option<u64> {
     parse_base(file_name.strip_suffix(INDEX_SUFFIX)?)
 }
 
@@ -440,7 +440,7 @@ pub fn is_topic_name(name: &str) -> bool {
 }
 
 /// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, the commit log, or a hidden one.
-pub fn is_log_name(name: &str) -> bool {
+pub(crate) fn is_log_name(name: &str) -> bool {
     name == COMMIT_LOG || is_hidden(name) || is_topic_name(name)
 }
 

@@ -17,7 +17,7 @@ use core::str;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 /// The most bytes of a name, as in Kafka. The suffixes of a partition and of dead letters don't count, so that every topic can have them.
-pub const BYTES_MAX: usize = 249;
+pub(crate) const BYTES_MAX: usize = 249;
 /// The most bytes of an escaped name.
 pub(crate) const ESCAPED_BYTES_MAX: usize = 3 * BYTES_MAX + "%231023".len() + DEAD_SUFFIX.len();
 pub(crate) const DEAD_SUFFIX: &str = ".dead";
@@ -28,7 +28,7 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'
 ///
 /// # Errors
 /// Half a sentence that says why they are none.
-pub fn check(name: &[u8]) -> Result<&str, &'static str> {
+pub(crate) fn check(name: &[u8]) -> Result<&str, &'static str> {
     let name = str::from_utf8(name).map_err(|_| "a name is UTF-8 text")?;
     let stem = name.strip_suffix(DEAD_SUFFIX).unwrap_or(name);
     if name.is_empty() || (stem.len() > BYTES_MAX && split_at(stem, "#").map_or(stem, |it| it.0).len() > BYTES_MAX) {

@@ -21,7 +21,7 @@ impl Nulls {
     }
 
     /// Whether the value of the header with this index is null.
-    pub fn has_header(&self, index: usize) -> bool {
+    pub(crate) fn has_header(&self, index: usize) -> bool {
         u16::try_from(index).is_ok_and(|index| self.headers.binary_search(&index).is_ok())
     }
 }

@@ -99,7 +99,7 @@ pub(crate) fn file_bytes(publishes: u64, closed: u64) -> u64 {
 }
 
 /// Encodes the file of a log without transactions.
-pub fn encode(producers: &Producers, log_id: &LogId) -> Vec<u8> {
+pub(crate) fn encode(producers: &Producers, log_id: &LogId) -> Vec<u8> {
     encode_with_transactions(producers, &TransactionIndex::default(), log_id)
 }
 
@@ -147,7 +147,7 @@ pub(crate) fn encode_with_transactions(
 }
 
 /// Decodes the file, but for its transactions. `None` if it is damaged or belongs to another log.
-pub fn parse(file: &[u8], log_id: &LogId) -> Option<Producers> {
+pub(crate) fn parse(file: &[u8], log_id: &LogId) -> Option<Producers> {
     parse_with_transactions(file, log_id).map(|(producers, _)| producers)
 }
 

@@ -15,7 +15,7 @@ const NOTES: u8 = 7;
 const TAKE: u8 = 8;
 
 /// The most bytes of the text that says why a delivery has failed.
-pub const ERROR_BYTES_MAX: usize = 1024;
+pub(crate) const ERROR_BYTES_MAX: usize = 1024;
 pub(crate) const ENTRY_BYTES: u64 = 24;
 /// The most entries of a page. It has a 64th as many errors.
 pub(crate) const PAGE_ENTRIES: u64 = 4096;

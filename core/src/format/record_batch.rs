@@ -4,10 +4,11 @@
 //! and gets the *plain* frame that the same records would have had without compression. That always fits one frame.
 
 use super::batch_head::FLAGS_FROM;
-pub use super::batch_head::{BatchHead, HEAD_BYTES, RECORDS_MAX, UNPACKED_BYTES_MAX};
+pub use super::batch_head::{BatchHead, HEAD_BYTES};
 pub(crate) use super::batch_head::{
     PRODUCER_BITS, RECORD_BYTES_MIN, flag, marker_record, producer_id_of, producer_number, wire,
 };
+pub(crate) use super::batch_head::{RECORDS_MAX, UNPACKED_BYTES_MAX};
 use super::compression::{self, Decoders, STEP_BYTES, Source};
 use super::frame::{Frame, Kind, LENGTH_MAX, PREFIX_BYTES};
 use super::kafka_record::Record;

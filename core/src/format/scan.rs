@@ -82,7 +82,7 @@ impl Scan {
     }
 
     /// What a [`Step::NeedBytes`] means at the end of the file. `None` if no bytes are left.
-    pub fn at_end(&self, needed: usize) -> Option<Invalid> {
+    pub(crate) fn at_end(&self, needed: usize) -> Option<Invalid> {
         match self.rest().len() {
             0 => None,
             _ if needed <= frame::HEADER_BYTES => Some(Invalid::ShortHeader),

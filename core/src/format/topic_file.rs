@@ -18,7 +18,7 @@ use core::str;
 use toml::de::{DeTable, DeValue};
 
 /// The format of a log, and of a data directory that needs no feature.
-pub const FORMAT: i64 = 1;
+pub(crate) const FORMAT: i64 = 1;
 /// The format of a data directory that lists the features it needs.
 const FORMAT_WITH_FEATURES: i64 = 2;
 const DATA_NOTE: &str = "# A Plimsoll data directory. Do not edit.\n";
@@ -345,7 +345,7 @@ fn render_with_checksum(note: &str, lines: &str) -> String {
 }
 
 /// The text of `plimsoll.toml`, which says which format a data directory has.
-pub fn render_data_format() -> String {
+pub(crate) fn render_data_format() -> String {
     format!("{DATA_NOTE}format = {FORMAT}\n")
 }
 

@@ -201,7 +201,7 @@ impl TransactionIndex {
 
     /// How many offsets of this range are those of markers and aborted records. It is exact for whole segments and for
     /// the newest transactions, and otherwise can be too low. It also counts what a rewrite has removed since.
-    pub fn hidden_in(&self, range: Range<u64>) -> u64 {
+    pub(crate) fn hidden_in(&self, range: Range<u64>) -> u64 {
         self.hidden.count_in(range)
     }
 

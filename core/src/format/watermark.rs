@@ -106,13 +106,13 @@ impl Watermark {
 
     /// Whether both slots are valid and have different starts. Then the start was just being recorded, or one slot is
     /// older than it should be.
-    pub fn starts_differ(&self) -> bool {
+    pub(crate) fn starts_differ(&self) -> bool {
         matches!((self.running, self.anchored), (Some(running), Some(anchored)) if running.start != anchored.start)
     }
 
     /// Whether both slots are valid and have the same sequence. Then the file has replaced another one, and no slot was
     /// written since.
-    pub fn is_renewed(&self) -> bool {
+    pub(crate) fn is_renewed(&self) -> bool {
         matches!((self.running, self.anchored), (Some(running), Some(anchored)) if running.sequence == anchored.sequence)
     }
 

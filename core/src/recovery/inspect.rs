@@ -106,7 +106,7 @@ pub fn conclude(first_invalid: FirstInvalid, evidence: u64, end: u64) -> Conclus
 }
 
 /// The reason for a topic that a newer version has written.
-pub const UNKNOWN_FORMAT: &str = "unknown-format";
+pub(crate) const UNKNOWN_FORMAT: &str = "unknown-format";
 /// The reason for a topic or a work queue that is gone, although its removal was not recorded.
 pub(crate) const MISSING_LOG: &str = "missing-log";
 /// The same for an ordered group.

@@ -19,7 +19,7 @@ pub(super) const WORKER: &str = "worker";
 
 /// What a connection has asked for.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Features {
+pub(crate) struct Features {
     /// The reply to a repeated publish says that nothing new was stored (P16).
     pub(super) duplicates: bool,
     /// An error names its cause in a field, so that no client has to read its sentence.

@@ -10,7 +10,7 @@ pub(crate) mod redis;
 #[cfg(test)]
 mod tests;
 
-pub use features::Features;
+pub(crate) use features::Features;
 pub(crate) use kafka::{count_forwardable, count_responses};
 
 use crate::api::{Input, Level, Reply, Request, SuspectedProducer};
@@ -114,7 +114,7 @@ pub(crate) struct UnservedRequest {
 
 /// What a codec may need to know of its broker, beside the [`RequestLimits`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Traits {
+pub(crate) struct Traits {
     /// Kafka's `acks=all` waits for the copies.
     pub(crate) has_copies: bool,
     /// The largest message of a topic without a limit of its own.
@@ -174,7 +174,7 @@ pub(crate) enum Next {
 
 /// The limits for requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct RequestLimits {
+pub(crate) struct RequestLimits {
     /// The most bytes of a message: its key, the names and values of its headers, and its value together.
     pub payload_bytes_max: u32,
     /// The most bytes of a batch, including the length of each message.

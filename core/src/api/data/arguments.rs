@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 /// The id of an operation. It puts the result in the right place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct OperationId {
+pub(crate) struct OperationId {
     /// The connection that has sent the request.
     pub connection: ConnectionId,
     /// The number of the operation in this connection.
@@ -17,7 +17,7 @@ pub struct OperationId {
 
 /// The target of a SEEK.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum SeekTo {
+pub(crate) enum SeekTo {
     /// This offset.
     Offset(u64),
     /// The log start offset.
@@ -30,7 +30,7 @@ pub enum SeekTo {
 
 /// Where a READ begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ReadFrom {
+pub(crate) enum ReadFrom {
     /// This offset.
     Offset(u64),
     /// The next message that is published.
@@ -39,7 +39,7 @@ pub enum ReadFrom {
 
 /// What a blocking read waits for in a topic.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Awaited {
+pub(crate) enum Awaited {
     /// The message with this offset. The topic need not exist yet.
     Offset(u64),
     /// The same in a topic that was there. The wait also ends when that is deleted.
@@ -50,7 +50,7 @@ pub enum Awaited {
 
 /// The unconfirmed messages that a CLAIM takes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Claim {
+pub(crate) struct Claim {
     /// Only those that this consumer has reserved.
     pub own: bool,
     /// Only those that were delivered at least so long ago, in milliseconds.
@@ -65,7 +65,7 @@ pub struct Claim {
 
 /// Which messages `WAITING` lists.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum WaitingKind {
+pub(crate) enum WaitingKind {
     /// All that were never delivered.
     All,
     /// Those that are not due.

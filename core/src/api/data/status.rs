@@ -48,7 +48,7 @@ pub struct TopicStatus {
 
 /// How far the check of the stored files is, for `SCRUB`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct ScrubStatus {
+pub(crate) struct ScrubStatus {
     /// Whether a round through the segments is running.
     pub is_running: bool,
     /// How many bytes this round has checked.
@@ -156,7 +156,7 @@ impl QueueLimit {
 
 /// The state of a message that was never delivered, for `WAITING`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum WaitingState {
+pub(crate) enum WaitingState {
     /// It can be reserved.
     Ready,
     /// It waits for another message of its key.
@@ -218,7 +218,7 @@ pub struct RunTime {
 
 /// Who has reserved messages of a work queue, for `CONSUMERS`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct ConsumerStatus {
+pub(crate) struct ConsumerStatus {
     /// The name of the consumer, or the address of a connection without a name. Empty: nobody has these messages. They
     /// were delivered, and are not confirmed.
     pub name: String,
@@ -240,7 +240,7 @@ pub struct ConsumerStatus {
 
 /// Version and limits, for `HELLO`.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Hello {
+pub(crate) struct Hello {
     /// The broker's version.
     pub version: &'static str,
     /// The most bytes of one message. [`Config`](crate::config::Config) explains this limit and all that

@@ -71,7 +71,7 @@ impl PairPromise {
     }
 
     /// Whether no reply is sent as durable before it is replicated.
-    pub fn covers_durable(self) -> bool {
+    pub(crate) fn covers_durable(self) -> bool {
         self != PairPromise::Alone
     }
 }

@@ -48,7 +48,7 @@ pub enum Compression {
 
 impl Compression {
     /// `None` if no codec has this number.
-    pub fn from_number(number: u8) -> Option<Compression> {
+    pub(crate) fn from_number(number: u8) -> Option<Compression> {
         [Self::None, Self::Gzip, Self::Snappy, Self::Lz4, Self::Zstd].get(usize::from(number)).copied()
     }
 

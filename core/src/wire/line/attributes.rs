@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 
 /// The most headers that one message may have. The largest frame is 64 KiB larger than the largest payload limit, and
 /// the lengths of this many headers fit into that.
-pub const HEADERS_MAX: usize = 1000;
+pub(crate) const HEADERS_MAX: usize = 1000;
 
 /// All that the words say.
 #[derive(Debug, Default)]

@@ -29,7 +29,6 @@ mod transaction;
 mod verbs;
 mod words;
 
-pub use attributes::HEADERS_MAX;
 pub(super) use attributes::add_header;
 pub(crate) use encode::encode_reply;
 pub use encode::{encode_groups, encode_pending, encode_queues, encode_status};
@@ -44,7 +43,7 @@ pub(super) use quote::quoted;
 pub(super) use verbs::request;
 pub(super) use words::Verb;
 pub(crate) use words::parse_number;
-pub use words::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX};
+pub(crate) use words::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX};
 
 use crate::api::{Attributes, Body, Content, Input, Level, Publish, Reply, Request, Transaction};
 use crate::error::{Code, ErrorKind, RequestError};

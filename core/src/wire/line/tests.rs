@@ -1,5 +1,6 @@
 mod transactions;
 
+use super::attributes::HEADERS_MAX;
 use super::encode::message_lines;
 use super::*;
 use crate::api::{

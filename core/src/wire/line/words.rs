@@ -19,11 +19,11 @@ use core::{fmt, mem, str};
 
 /// The most bytes that a body may announce. The broker skips the body of a refused request up to this length. For a
 /// longer one it closes the connection.
-pub const SKIPPED_BYTES_MAX: u64 = 1 << 30;
+pub(crate) const SKIPPED_BYTES_MAX: u64 = 1 << 30;
 
 /// A line may be longer than the payload limit by this much. That is enough for the verb, names, numbers, short keys
 /// and headers.
-pub const LINE_BYTES_BESIDE_PAYLOAD: u32 = 4096;
+pub(crate) const LINE_BYTES_BESIDE_PAYLOAD: u32 = 4096;
 
 /// In place of a level, this word leaves the choice to the broker (`--default-level`).
 const DEFAULT_LEVEL: &str = "DEFAULT";
