@@ -1,6 +1,6 @@
 from plimsoll import Client, Gap, Transaction
 
-with Client("127.0.0.1:7717", partitions=True) as client:
+with Client("127.0.0.1:7717") as client:
     while jobs := client.reserve("billing", topic="orders", wait_ms=1000):
         for job in jobs:
             if isinstance(job, Gap):

@@ -1,6 +1,6 @@
 from plimsoll import Client, Gap
 
-with Client("127.0.0.1:7717", partitions=True) as client:
+with Client("127.0.0.1:7717") as client:
     client.create("orders")
 
     for number in (17, 18):

@@ -93,7 +93,7 @@ class Clients:
         self._attempts = itertools.count()
         self._is_publishing = True
         self._is_consuming = True
-        with Client(addresses, partitions=True) as client:
+        with Client(addresses) as client:
             client.create("orders", partitions=PARTITIONS)
             client.create("billed", partitions=PARTITIONS)
             client.create("jobs")

@@ -17,7 +17,7 @@ from plimsoll import AsyncClient, AsyncWorker, Client, Message, Position, Transa
 
 PATIENCE_SECONDS = 120
 address, is_async = sys.argv[1], sys.argv[2] == "asyncio"
-client: Any = (AsyncClient if is_async else Client)(address, partitions=True)
+client: Any = (AsyncClient if is_async else Client)(address)
 loop = asyncio.new_event_loop()
 
 
@@ -117,11 +117,11 @@ def delete_group(topic: str, group: str) -> None:
 
 
 def purge(topic: str) -> None:
-    wait(client.purge_all(topic))
+    wait(client.purge(topic, "end"))
 
 
 def find_time(topic: str, time_ms: int) -> list[Position]:
-    return wait(client.find_time_all(time_ms, topic=topic))
+    return wait(client.find_time(time_ms, topic=topic))
 
 
 def transact(topic: str, messages: list[list[str]]) -> list[Position]:

@@ -23,7 +23,7 @@ def force(path: Path) -> None:
 address, topic, group, directory = sys.argv[1], sys.argv[2], sys.argv[3], Path(sys.argv[4])
 if topic.endswith(".dead"):
     sys.exit("two dead letters can have one position, and would share a file; use plimsoll consume")
-with Client(address, consumer="archive", partitions=True) as client:
+with Client(address, consumer="archive") as client:
     while True:
         try:
             messages = client.fetch(group, topic=topic, wait_ms=30_000)

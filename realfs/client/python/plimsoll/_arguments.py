@@ -139,8 +139,7 @@ def escaped(text: str) -> str:
 
 
 def consumer(value: object) -> str:
-    """An older broker takes these signs in the name of a consumer, but only as they are."""
-    return quote(_text("consumer", value), safe=":@#+")
+    return escaped(_text("consumer", value))
 
 
 def field_name(argument: str, value: object) -> str:

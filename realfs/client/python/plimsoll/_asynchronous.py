@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from datetime import datetime, tzinfo
 from types import TracebackType
-from typing import TypeVar
+from typing import Literal, TypeVar
 
 from . import _job_ids as job_ids
 from . import _kafka_transactions as kafka_transactions
@@ -117,23 +117,13 @@ class AsyncClient(BaseClient[TaskDriver]):
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""
         return await self._driver.run(self._engine.poll(lambda ms: requests.fetch(topic, group, max, ms), wait_ms))
 
-    async def ack(self, group: str, offset: Location, *, topic: str | None = None) -> int:
-        """Acknowledges all messages up to and including `offset`. Returns the first offset that is not acknowledged."""
-        return await self._ask(requests.ack(topic, group, offset))
+    async def ack(self, group: str, offset: Location, *, topic: str | None = None, level: Level | None = None) -> int:
+        """As `Client.ack`."""
+        return await self._ask(requests.ack(topic, group, offset, level))
 
-    async def ack_at(
-        self, group: str, offset: Location, level: Level, *, topic: str | None = None
-    ) -> tuple[int, Level]:
-        """As `ack`, but returns when the acknowledgement has reached this level. Also returns the level that it has."""
-        return await self._ask(requests.ack_at(topic, group, offset, level))
-
-    async def seek(self, group: str, to: Location | str, *, topic: str | None = None) -> int:
+    async def seek(self, group: str, to: Location | str | datetime, *, topic: str | None = None) -> list[Position]:
         """As `Client.seek`."""
-        return await self._ask(requests.seek(topic, group, to))
-
-    async def seek_all(self, group: str, to: str | datetime, *, topic: str | None = None) -> list[Position]:
-        """As `Client.seek_all`."""
-        return await self._positions(topic, requests.seek_all(topic, group, to))
+        return await self._positions(topic, requests.seek(topic, group, to))
 
     async def pause(self, group: str, *, topic: str | None = None) -> None:
         """As `Client.pause`."""
@@ -149,17 +139,9 @@ class AsyncClient(BaseClient[TaskDriver]):
         """Messages of one partition from an offset or position on, without a group."""
         return await self._driver.run(self._engine.read(topic, offset, max, wait_ms))
 
-    async def find_time(self, time_ms: int, *, topic: str | None = None) -> int:
-        """The offset of the first message that was accepted at this time or later, milliseconds since 1970."""
-        return await self._ask(requests.find_time(topic, time_ms))
-
-    async def find_time_all(self, time_ms: int, *, topic: str | None = None) -> list[Position]:
-        """As `Client.find_time_all`."""
-        return await self._positions(topic, requests.find_time_all(topic, time_ms))
-
-    async def open(self, queue: str, at: int | str, *, topic: str | None = None) -> int:
-        """Makes a work queue that begins at an offset, `start` or `end`, if it is not there. Returns the first offset that it has not delivered."""
-        return await self._ask(requests.open_queue(topic, queue, at))
+    async def find_time(self, time_ms: int, *, topic: str | None = None) -> list[Position]:
+        """As `Client.find_time`."""
+        return await self._positions(topic, requests.find_time(topic, time_ms))
 
     async def reserve(
         self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = "default"
@@ -177,16 +159,14 @@ class AsyncClient(BaseClient[TaskDriver]):
         lease_ms: Lease = "default",
         first: int = 0,
     ) -> list[Message | Gap]:
-        """Reserves again what was delivered and is not confirmed: what this consumer has, or, with `idle_ms`, what anybody has had for so long."""
+        """Reserves unconfirmed messages again: this consumer's, or those that anybody has had for `idle_ms`."""
         return await self._driver.run(queues.claim(self._engine, topic, queue, max, idle_ms, lease_ms, first))
 
-    async def confirm(self, queue: str, *offsets: Location, topic: str | None = None) -> None:
-        """Says that reserved messages are done. They are never delivered again."""
-        await self._driver.run(self._engine.ask_each(requests.confirm(topic, queue, offsets)))
-
-    async def confirm_at(self, queue: str, *offsets: Location, level: Level, topic: str | None = None) -> Level:
-        """As `confirm`, but returns when that has reached this level. Returns the level that it has."""
-        return await self._driver.run(self._engine.confirm_at(topic, queue, offsets, level))
+    async def confirm(
+        self, queue: str, *offsets: Location, topic: str | None = None, level: Level | None = None
+    ) -> None:
+        """As `Client.confirm`."""
+        await self._driver.run(self._engine.ask_each(requests.confirm(topic, queue, offsets, level)))
 
     async def abort(
         self, queue: str, offset: Location, *, topic: str | None = None, delay_ms: int = 0, reason: str | None = None
@@ -242,24 +222,24 @@ class AsyncClient(BaseClient[TaskDriver]):
         return await self._positions(topic, requests.extend_queue(topic, queue, at))
 
     async def scheduled(
-        self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Waiting | None = None
+        self, queue: str, *, topic: str | None = None, max: int = 100, after: Waiting | None = None
     ) -> list[Waiting]:
         """As `Client.scheduled`."""
-        page = Page(first, after, max)
+        page = Page(after, max)
         return await self._with_ids(topic, partitions.waiting(self._engine, topic, queue, "scheduled", page))
 
     async def due(
-        self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Waiting | None = None
+        self, queue: str, *, topic: str | None = None, max: int = 100, after: Waiting | None = None
     ) -> list[Waiting]:
         """As `Client.due`."""
-        page = Page(first, after, max)
+        page = Page(after, max)
         return await self._with_ids(topic, partitions.waiting(self._engine, topic, queue, "due", page))
 
     async def pending(
-        self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Pending | None = None
+        self, queue: str, *, topic: str | None = None, max: int = 100, after: Pending | None = None
     ) -> list[Pending]:
         """As `Client.pending`."""
-        page = Page(first, after, max)
+        page = Page(after, max)
         return await self._with_ids(topic, partitions.pending(self._engine, topic, queue, page))
 
     async def done(self, queue: str, *, topic: str | None = None, max: int = 100) -> list[DoneJob]:
@@ -277,12 +257,11 @@ class AsyncClient(BaseClient[TaskDriver]):
         topic: str | None = None,
         key: Text | None = None,
         text: Text | None = None,
-        first: int = 0,
         max: int = 100,
         after: Message | None = None,
     ) -> list[Message]:
         """As `Client.failed`."""
-        page = Page(first, after, max)
+        page = Page(after, max)
         return await self._driver.run(partitions.failed(self._engine, topic, queue, key, text, page))
 
     async def retry(
@@ -291,13 +270,12 @@ class AsyncClient(BaseClient[TaskDriver]):
         *,
         topic: str | None = None,
         jobs: Iterable[Job] | Omitted = OMITTED,
-        offsets: Iterable[int] | Omitted = OMITTED,
         key: Text | Omitted = OMITTED,
         text: Text | Omitted = OMITTED,
         id: Id | Omitted = OMITTED,
     ) -> int:
         """As `Client.retry`."""
-        selection = Selection.of(jobs, offsets, key, text)
+        selection = Selection.of(jobs, key, text)
         return await self._driver.run(job_ids.settle(self._engine, "RETRY", topic, queue, selection, id))
 
     async def discard(
@@ -306,13 +284,12 @@ class AsyncClient(BaseClient[TaskDriver]):
         *,
         topic: str | None = None,
         jobs: Iterable[Job] | Omitted = OMITTED,
-        offsets: Iterable[int] | Omitted = OMITTED,
         key: Text | Omitted = OMITTED,
         text: Text | Omitted = OMITTED,
         id: Id | Omitted = OMITTED,
     ) -> int:
         """As `Client.discard`."""
-        selection = Selection.of(jobs, offsets, key, text)
+        selection = Selection.of(jobs, key, text)
         return await self._driver.run(job_ids.settle(self._engine, "DROP", topic, queue, selection, id))
 
     async def create(self, topic: str, **settings: Setting) -> None:
@@ -330,13 +307,9 @@ class AsyncClient(BaseClient[TaskDriver]):
         """Deletes a topic with its messages and groups, or one of its groups."""
         return await self._ask(requests.delete(topic, group))
 
-    async def purge(self, topic: str, before: int | Position) -> int:
+    async def purge(self, topic: str, before: int | Position | Literal["end"]) -> list[Position]:
         """As `Client.purge`."""
-        return await self._ask(requests.purge(topic, before))
-
-    async def purge_all(self, topic: str) -> list[Position]:
-        """As `Client.purge_all`."""
-        return await self._positions(topic, requests.purge_all(topic))
+        return await self._positions(topic, requests.purge(topic, before))
 
     async def topics(self) -> list[dict[str, str]]:
         """All topics, with the fields that docs/protocol.md explains."""

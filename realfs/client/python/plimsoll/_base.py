@@ -37,24 +37,18 @@ class BaseClient[Driver: (ThreadDriver, TaskDriver)]:
         retry_for: float = 30.0,
         failover: bool = False,
         strict_level: bool = False,
-        partitions: bool = False,
         insecure: bool = False,
     ) -> None:
         if not isinstance(tls, (ssl.SSLContext, bool, type(None))):
             raise TypeError(check.wrong("tls", 'True or a context such as ssl.create_default_context(cafile="cert.pem")', tls))
         if password is not None and not isinstance(password, str):
             raise TypeError("password must be a str")
-        if not isinstance(partitions, bool):
-            raise TypeError(check.wrong("partitions", "True or False", partitions) + "; pass their number to create")
         if not isinstance(insecure, bool):
             raise TypeError(check.wrong("insecure", "True or False", insecure))
         context = ssl.create_default_context() if tls is True else tls or None
         timeout, retry_for = check.seconds("timeout", timeout), check.seconds("retry_for", retry_for)
         addresses = address if isinstance(address, str) else check.items("address", '"host:port" or a list of addresses', address)
-        self._options = Options(
-            addresses, user, password, consumer, timeout, retry_for, failover, context,
-            partitions=partitions, insecure=insecure,
-        )
+        self._options = Options(addresses, user, password, consumer, timeout, retry_for, failover, context, insecure)
         self._reset()
 
     @property

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from datetime import datetime, tzinfo
 from types import TracebackType
-from typing import TypeVar
+from typing import Literal, TypeVar
 
 from . import _job_ids as job_ids
 from . import _kafka_transactions as kafka_transactions
@@ -49,13 +49,15 @@ class Client(BaseClient[ThreadDriver]):
     A request that names no level gets the broker's default: REPLICATED if it has copies, and otherwise DURABLE. A level that is not
     reached always raises, so `strict_level` has no effect.
 
+    The broker must have version 0.8.0 or later. With an older one, every call raises `CannotConnect`.
+
     Wrong arguments raise `TypeError` or `ValueError` before anything is sent. A call that is interrupted or cancelled
     may have been carried out. Messages that it took are delivered again, at the latest when their lease ends.
 
-    With `partitions=True`, the name of a topic covers all its partitions, and results tell their `partition` and
-    `position`. Without it, you must name one partition to consume it, so that no program mixes up their offsets.
+    The name of a topic covers all its partitions, also later ones, and results tell their `partition` and `position`.
 
-    - In place of an offset, pass the message itself, the result of its publish, or a `Position`.
+    - In place of an offset, pass the message itself, the result of its publish, or a `Position`. A bare offset
+      works only for a topic with one partition, or with the name of one partition.
     - `fetch` and `reserve` take the partitions in turn. Each result comes from one, and an `ack` covers only that one.
     - `confirm` and `cancel` send a request for each partition. If one is refused, the earlier ones are done.
 
@@ -114,8 +116,10 @@ class Client(BaseClient[ThreadDriver]):
         at: datetime | None = None,
         priority: int = 0,
     ) -> Published:
-        """Publishes a message, and returns when it has reached the level. A publish with the same `id` is stored only once: a text, or the
-        number of the producer and that of the publish. It is repeated when the connection is lost. See `Published.duplicate` and `.degraded`.
+        """Publishes a message, and returns when it has reached the level.
+
+        A publish with the same `id` is stored only once: a text, or the number of the producer and that of the publish.
+        It is repeated when the connection is lost. See `Published.duplicate`.
 
         A work queue delivers the message after `delay`, in seconds or as a timedelta, or `at` a datetime with a time zone.
         In a topic with priorities, it delivers the highest `priority` first.
@@ -123,8 +127,7 @@ class Client(BaseClient[ThreadDriver]):
         The value, or the value of a header, can be `plimsoll.NULL`. Consumers get `b""`, and can tell the difference
         by `Message.is_null` and `Message.null_headers`.
 
-        `duplicate` is also true if this call stored the message, lost the reply, and repeated the publish. It is None
-        if the broker is too old to tell.
+        `duplicate` is also true if this call stored the message, lost the reply, and repeated the publish.
         """
         message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
         return self._ask(publish(topic, level, message, id))
@@ -186,10 +189,10 @@ class Client(BaseClient[ThreadDriver]):
 
     def commit(self, transaction: Transaction, *, level: Level | None = None) -> Committed:
         """Does all parts of a transaction or none, and returns when it has reached the level, which is at least DURABLE. `force` does
-        not raise it later. With an id it is repeated when the connection is lost. See `Committed.duplicate` and `.degraded`.
+        not raise it later. With an id it is repeated when the connection is lost. See `Committed.duplicate`.
 
         A transaction for several groups or queues needs `Client(consumer=...)`, because each of them has its own
-        connection. If the broker is too old for transactions, this raises `Refused` and sends no part.
+        connection.
         """
         return self._driver.run(self._engine.commit(commit(transaction, level)))
 
@@ -197,24 +200,20 @@ class Client(BaseClient[ThreadDriver]):
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""
         return self._driver.run(self._engine.poll(lambda ms: requests.fetch(topic, group, max, ms), wait_ms))
 
-    def ack(self, group: str, offset: Location, *, topic: str | None = None) -> int:
-        """Acknowledges all messages up to and including `offset`. Returns the first offset that is not acknowledged."""
-        return self._ask(requests.ack(topic, group, offset))
+    def ack(self, group: str, offset: Location, *, topic: str | None = None, level: Level | None = None) -> int:
+        """Acknowledges the messages of one partition up to and including `offset`.
 
-    def ack_at(self, group: str, offset: Location, level: Level, *, topic: str | None = None) -> tuple[int, Level]:
-        """As `ack`, but returns when the acknowledgement has reached this level. Also returns the level that it has."""
-        return self._ask(requests.ack_at(topic, group, offset, level))
-
-    def seek(self, group: str, to: Location | str, *, topic: str | None = None) -> int:
-        """Moves a group to an offset, `start`, `end`, or `time=` and milliseconds since 1970. Returns its offset.
-
-        A position moves it in that partition alone. A word moves it in all, and returns the offset in the first.
+        Returns the first offset that is not acknowledged, when the acknowledgement has reached the level.
         """
-        return self._ask(requests.seek(topic, group, to))
+        return self._ask(requests.ack(topic, group, offset, level))
 
-    def seek_all(self, group: str, to: str | datetime, *, topic: str | None = None) -> list[Position]:
-        """Moves a group to `start`, `end` or a time in all partitions. Returns its position in each."""
-        return self._positions(topic, requests.seek_all(topic, group, to))
+    def seek(self, group: str, to: Location | str | datetime, *, topic: str | None = None) -> list[Position]:
+        """Moves a group, and returns its position in each partition where it was moved.
+
+        A position or an offset moves it in one partition. `"start"`, `"end"`, a datetime or `"time=<ms since 1970>"`
+        moves it in all.
+        """
+        return self._positions(topic, requests.seek(topic, group, to))
 
     def pause(self, group: str, *, topic: str | None = None) -> None:
         """Stops the delivery to a group or work queue until `resume`, even across restarts."""
@@ -230,17 +229,9 @@ class Client(BaseClient[ThreadDriver]):
         """Messages of one partition from an offset or position on, without a group."""
         return self._driver.run(self._engine.read(topic, offset, max, wait_ms))
 
-    def find_time(self, time_ms: int, *, topic: str | None = None) -> int:
-        """The offset of the first message that was accepted at this time or later, milliseconds since 1970."""
-        return self._ask(requests.find_time(topic, time_ms))
-
-    def find_time_all(self, time_ms: int, *, topic: str | None = None) -> list[Position]:
-        """As `find_time`, with a position for each partition."""
-        return self._positions(topic, requests.find_time_all(topic, time_ms))
-
-    def open(self, queue: str, at: int | str, *, topic: str | None = None) -> int:
-        """Makes a work queue that begins at an offset, `start` or `end`, if it is not there. Returns the first offset that it has not delivered."""
-        return self._ask(requests.open_queue(topic, queue, at))
+    def find_time(self, time_ms: int, *, topic: str | None = None) -> list[Position]:
+        """For each partition, the first message that was accepted at this time (milliseconds since 1970) or later."""
+        return self._positions(topic, requests.find_time(topic, time_ms))
 
     def reserve(
         self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = "default"
@@ -262,16 +253,12 @@ class Client(BaseClient[ThreadDriver]):
         lease_ms: Lease = "default",
         first: int = 0,
     ) -> list[Message | Gap]:
-        """Reserves again what was delivered and is not confirmed: what this consumer has, or, with `idle_ms`, what anybody has had for so long."""
+        """Reserves unconfirmed messages again: this consumer's, or those that anybody has had for `idle_ms`."""
         return self._driver.run(queues.claim(self._engine, topic, queue, max, idle_ms, lease_ms, first))
 
-    def confirm(self, queue: str, *offsets: Location, topic: str | None = None) -> None:
-        """Says that reserved messages are done. They are never delivered again."""
-        self._driver.run(self._engine.ask_each(requests.confirm(topic, queue, offsets)))
-
-    def confirm_at(self, queue: str, *offsets: Location, level: Level, topic: str | None = None) -> Level:
-        """As `confirm`, but returns when that has reached this level. Returns the level that it has."""
-        return self._driver.run(self._engine.confirm_at(topic, queue, offsets, level))
+    def confirm(self, queue: str, *offsets: Location, topic: str | None = None, level: Level | None = None) -> None:
+        """Says that reserved messages are done, and returns when that has reached the level."""
+        self._driver.run(self._engine.ask_each(requests.confirm(topic, queue, offsets, level)))
 
     def abort(
         self, queue: str, offset: Location, *, topic: str | None = None, delay_ms: int = 0, reason: str | None = None
@@ -338,27 +325,27 @@ class Client(BaseClient[ThreadDriver]):
         return self._positions(topic, requests.extend_queue(topic, queue, at))
 
     def scheduled(
-        self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Waiting | None = None
+        self, queue: str, *, topic: str | None = None, max: int = 100, after: Waiting | None = None
     ) -> list[Waiting]:
         """Up to `max` messages of a work queue that are not due, in the order of their positions.
 
-        Pass the last one as `after` until the list is empty. In a single partition you can begin at offset `first`.
+        Pass the last one as `after` until the list is empty.
         """
-        page = Page(first, after, max)
+        page = Page(after, max)
         return self._with_ids(topic, partitions.waiting(self._engine, topic, queue, "scheduled", page))
 
     def due(
-        self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Waiting | None = None
+        self, queue: str, *, topic: str | None = None, max: int = 100, after: Waiting | None = None
     ) -> list[Waiting]:
         """As `scheduled`, for the messages that are due and were never delivered."""
-        page = Page(first, after, max)
+        page = Page(after, max)
         return self._with_ids(topic, partitions.waiting(self._engine, topic, queue, "due", page))
 
     def pending(
-        self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100, after: Pending | None = None
+        self, queue: str, *, topic: str | None = None, max: int = 100, after: Pending | None = None
     ) -> list[Pending]:
         """As `scheduled`, for the messages that were delivered and are not confirmed."""
-        page = Page(first, after, max)
+        page = Page(after, max)
         return self._with_ids(topic, partitions.pending(self._engine, topic, queue, page))
 
     def done(self, queue: str, *, topic: str | None = None, max: int = 100) -> list[DoneJob]:
@@ -380,16 +367,15 @@ class Client(BaseClient[ThreadDriver]):
         topic: str | None = None,
         key: Text | None = None,
         text: Text | None = None,
-        first: int = 0,
         max: int = 100,
         after: Message | None = None,
     ) -> list[Message]:
         """The dead letters of a work queue, or with `None` of all, that were neither retried nor discarded.
 
         `text` is looked for in the value and in the error. Pass the last letter as `after` until the list is empty.
-        The `position` of each is the one that its job had. Its `offset`, like `first`, counts in the dead-letter log.
+        The `position` of each is the one that its job had. Its `offset` counts in the dead-letter log.
         """
-        page = Page(first, after, max)
+        page = Page(after, max)
         return self._driver.run(partitions.failed(self._engine, topic, queue, key, text, page))
 
     def retry(
@@ -398,20 +384,18 @@ class Client(BaseClient[ThreadDriver]):
         *,
         topic: str | None = None,
         jobs: Iterable[Job] | Omitted = OMITTED,
-        offsets: Iterable[int] | Omitted = OMITTED,
         key: Text | Omitted = OMITTED,
         text: Text | Omitted = OMITTED,
         id: Id | Omitted = OMITTED,
     ) -> int:
         """Gives the dead letters that `failed` lists back, each to its own work queue alone. Returns their number.
 
-        `jobs` selects some: letters, positions of jobs, or results of `publish`. A client without `partitions=True`
-        passes the `offsets` of letters instead. `id` selects the job that was published with it. A retry has a new
-        position. After `ConnectionLost`, call this again.
+        `jobs` selects some: letters, positions of jobs, or results of `publish`. `id` selects the job that was
+        published with it. A retry has a new position. After `ConnectionLost`, call this again.
 
         Without any of these arguments it acts on all failed jobs. One that is `None` raises `TypeError`.
         """
-        selection = Selection.of(jobs, offsets, key, text)
+        selection = Selection.of(jobs, key, text)
         return self._driver.run(job_ids.settle(self._engine, "RETRY", topic, queue, selection, id))
 
     def discard(
@@ -420,13 +404,12 @@ class Client(BaseClient[ThreadDriver]):
         *,
         topic: str | None = None,
         jobs: Iterable[Job] | Omitted = OMITTED,
-        offsets: Iterable[int] | Omitted = OMITTED,
         key: Text | Omitted = OMITTED,
         text: Text | Omitted = OMITTED,
         id: Id | Omitted = OMITTED,
     ) -> int:
         """As `retry`, but gives the dead letters up."""
-        selection = Selection.of(jobs, offsets, key, text)
+        selection = Selection.of(jobs, key, text)
         return self._driver.run(job_ids.settle(self._engine, "DROP", topic, queue, selection, id))
 
     def create(self, topic: str, **settings: Setting) -> None:
@@ -444,13 +427,12 @@ class Client(BaseClient[ThreadDriver]):
         """Deletes a topic with its messages and groups, or one of its groups."""
         return self._ask(requests.delete(topic, group))
 
-    def purge(self, topic: str, before: int | Position) -> int:
-        """Permanently removes the messages of one partition before an offset or position. Returns its new start."""
-        return self._ask(requests.purge(topic, before))
+    def purge(self, topic: str, before: int | Position | Literal["end"]) -> list[Position]:
+        """Permanently removes messages, and returns the new start of each partition that it has purged.
 
-    def purge_all(self, topic: str) -> list[Position]:
-        """Permanently removes all messages of a topic. Returns the new start of each partition."""
-        return self._positions(topic, requests.purge_all(topic))
+        A position or an offset removes the earlier messages of one partition. `"end"` removes all messages of all.
+        """
+        return self._positions(topic, requests.purge(topic, before))
 
     def topics(self) -> list[dict[str, str]]:
         """All topics, with the fields that docs/protocol.md explains."""

@@ -63,7 +63,6 @@ class Options:
     retry_for: float
     failover: bool
     tls: ssl.SSLContext | None
-    partitions: bool = False
     insecure: bool = False
     slot: WorkerSlot | None = None
 
@@ -73,19 +72,15 @@ class Options:
             raise ValueError(f'an address is "host:port", or a list of such texts, not {self.address!r}')
         return [Address(text) for text in texts]
 
-    def introduction(self) -> list[Request[None]]:
-        """What a new connection begins with."""
-        requests = []
-        if self.user is not None:
-            password = self.password or ""
-            if not password or "\n" in password or "\r" in password:
-                raise ValueError("a password is one line")
-            signs_in = ask("AUTH", None, [check.word("user", self.user)], "AUTHENTICATED ", lambda _: None)
-            data = signs_in.data[:-1] + b" " + password.encode() + b"\n"
-            requests.append(Request(data, signs_in.read))
-        if self.consumer is not None:
-            requests.append(ask("CONSUMER", None, [check.consumer(self.consumer)], "CONSUMING ", lambda _: None))
-        return requests
+    def sign_in(self) -> Request[None] | None:
+        """The AUTH request, if there is a user."""
+        if self.user is None:
+            return None
+        password = self.password or ""
+        if not password or "\n" in password or "\r" in password:
+            raise ValueError("a password is one line")
+        request = ask("AUTH", None, [check.word("user", self.user)], "AUTHENTICATED ", lambda _: None)
+        return Request(request.data[:-1] + b" " + password.encode() + b"\n", request.read)
 
 
 def _split(text: str) -> list[str]:

@@ -20,6 +20,10 @@ UNTRUSTED = (18, 19, 20, 21)
 """OpenSSL's codes for a self-signed certificate and for an unknown issuer."""
 
 
+class BrokerTooOld(ConnectionError):
+    """The broker lacks one of `requests.FEATURES`."""
+
+
 class Connector:
     def __init__(self, options: Options) -> None:
         self.options = options
@@ -64,7 +68,7 @@ class Connector:
 
     def _find(self, order: list[Address]) -> Steps[Link]:
         """Connects to the first healthy broker, or else to the first one that answers."""
-        fallback, reasons = None, {}
+        fallback, too_old, reasons = None, None, {}
         for timeout in PROBE_TIMEOUTS:
             for address in order:
                 try:
@@ -72,12 +76,17 @@ class Connector:
                 except (OSError, PlimsollError) as error:
                     if _is_denied(error) or isinstance(error, PasswordExposed):
                         raise
+                    if isinstance(error, BrokerTooOld):
+                        too_old = error
                     reasons[address] = f"{address}: {self.explain(error)}"
                     continue
                 if is_healthy:
                     return link
                 link.close()
                 fallback = fallback or address
+            # During an upgrade, another address may have a newer broker. So each gets one attempt.
+            if too_old is not None and fallback is None:
+                raise too_old
         if fallback is None:
             raise ConnectionError("; ".join(reasons.values()))
         return (yield from self._open(fallback, self.options.timeout))
@@ -88,13 +97,18 @@ class Connector:
         return link, (yield from _or_close(link, requests.is_healthy(), timeout))
 
     def _open(self, address: Address, timeout: float) -> Steps[Link]:
-        slot = self.options.slot
-        features = requests.enable_features(self.options.partitions, None if slot is None else slot.worker)
-        introduction = [*self.options.introduction(), features]
+        slot, consumer = self.options.slot, self.options.consumer
+        sign_in = self.options.sign_in()
+        introduction = [] if consumer is None else [requests.introduce_consumer(consumer)]
         if slot is not None:
             introduction.append(requests.introduce_worker(slot.name, slot.token))
         link: Link = yield Open(address, timeout)
         self._protect_password(link)
+        if sign_in is not None:
+            yield from _or_close(link, sign_in, timeout)
+        if not (yield from _or_close(link, requests.enable_features(None if slot is None else slot.worker), timeout)):
+            link.close()
+            raise BrokerTooOld(f"the broker at {address} is older than this library; upgrade it to 0.8.0 or later")
         for request in introduction:
             yield from _or_close(link, request, timeout)
         return link
@@ -134,8 +148,8 @@ def reply[T](call: Call[T], timeout: float) -> Steps[T]:
 
 
 def is_permanent(error: Exception) -> bool:
-    """Another attempt would not correct a password or the settings for TLS."""
-    is_misconfigured = isinstance(error, (ssl.SSLCertVerificationError, TlsRequired, PasswordExposed))
+    """Another attempt would not correct a password, the settings for TLS, or the broker's version."""
+    is_misconfigured = isinstance(error, (ssl.SSLCertVerificationError, TlsRequired, PasswordExposed, BrokerTooOld))
     is_misconfigured = is_misconfigured or _lacks_certificate(error)
     return is_misconfigured or _is_unknown_client(error) or _is_not_tls(error) or _is_denied(error)
 

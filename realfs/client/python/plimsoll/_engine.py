@@ -7,14 +7,13 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TypeVar
 
-from . import _requests as requests
 from ._connection import STARTING_PAUSE, Options
 from ._connector import Connector
 from ._consumer import Consumer, Deliveries
 from ._errors import CannotConnect, ConnectionLost, Refused
-from ._levels import Callers, Unforced, check_level
+from ._levels import Callers, Unforced
 from ._position import Location, locate
-from ._protocol import TEMPORARY, Level, Request, as_level
+from ._protocol import TEMPORARY, Level, Request
 from ._reader import Reader
 from ._session import Session
 from ._steps import Semaphore, Steps, sleep
@@ -47,13 +46,11 @@ class Engine:
 
     def ask(self, request: Request[T]) -> Steps[T]:
         if request.group is not None:
-            result = yield from self._consumer.ask(request.group, request)
-        else:
-            session, begun = self.session, time.monotonic()
-            steps = self._repeat(session, partial(session.ask, request), begun) if request.has_id else session.ask(request, begun)
-            result = yield from self._in_flight.run(steps)
-        check_level(request.level, result)
-        return result
+            return (yield from self._consumer.ask(request.group, request))
+        session, begun = self.session, time.monotonic()
+        if request.has_id:
+            return (yield from self._in_flight.run(self._repeat(session, partial(session.ask, request), begun)))
+        return (yield from self._in_flight.run(session.ask(request, begun)))
 
     def ask_each(self, each: Sequence[Request[T]]) -> Steps[list[T]]:
         results = []
@@ -61,20 +58,11 @@ class Engine:
             results.append((yield from self.ask(request)))
         return results
 
-    def confirm_at(self, topic: str | None, queue: str, offsets: Sequence[Location], level: Level) -> Steps[Level]:
-        level = as_level(level)
-        reached = min((yield from self.ask_each(requests.confirm_at(topic, queue, offsets, level))))
-        # Only now, because `LevelNotReached` says that all partitions were confirmed.
-        check_level(level, reached)
-        return reached
-
     def commit(self, request: Request[Committed]) -> Steps[Committed]:
         if request.group is None:
             return (yield from self.ask(request))
         attempt, begun = partial(self._consumer.commit, request), time.monotonic()
-        committed = yield from (self._repeat(self.session, attempt, begun) if request.has_id else attempt(begun))
-        check_level(request.level, committed)
-        return committed
+        return (yield from (self._repeat(self.session, attempt, begun) if request.has_id else attempt(begun)))
 
     def poll(self, request: Callable[[int], Request[Deliveries]], wait_ms: int) -> Steps[Deliveries]:
         return self._consumer.poll(request, wait_ms)
@@ -92,7 +80,6 @@ class Engine:
         level = request.level or reached
         if self.unforced.take_loss(level):
             raise ConnectionLost(f"a connection ended before its publishes were known to be {level.name}; publish them again")
-        check_level(request.level, reached)
         return reached
 
     def _repeat(self, session: Session, attempt: Callable[[float], Steps[T]], begun: float) -> Steps[T]:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from . import _legacy_sentences
-
 
 class PlimsollError(Exception):
     """Every error of this package."""
@@ -46,22 +44,13 @@ class Refused(PlimsollError):
         super().__init__(f"{code} {sentence}")
         self.code = code
         self.sentence = sentence
-        cause = fields.get("cause") or _legacy_sentences.cause(code, sentence)
+        cause = fields.get("cause")
         self.cause = None if cause == "other" else cause
         self.part_index = int(fields["part"]) - 1 if "part" in fields else None
 
-    @property
-    def is_fenced(self) -> bool:
-        """Whether the broker has halted because another one has taken over."""
-        return self.cause == "fenced"
-
 
 class LevelNotReached(PlimsollError):
-    """The request was carried out and is DURABLE, but not REPLICATED. `result` is what the call would return."""
-
-    def __init__(self, text: str, result: Any) -> None:
-        super().__init__(text)
-        self.result = result
+    """Never raised: the broker refuses a level that it can't reach. Programs may still name it in `except`."""
 
 
 class Unpublished(PlimsollError):

@@ -13,22 +13,21 @@ from . import _requests as requests
 from ._arguments import Omitted
 from ._engine import Engine
 from ._errors import Refused
-from ._jobs import DoneJob, JobName, JobStep, Page, Pending, Selection, Waiting
-from ._position import Location, Position
-from ._protocol import Id, Message
+from ._jobs import DoneJob, JobName, JobStep, Pending, Selection, Waiting
+from ._position import Location
+from ._protocol import Id
 from ._steps import Steps
 
 Entry = TypeVar("Entry", Waiting, Pending, DoneJob)
 OFFSETS_AT_ONCE = 100
 """So many fit into the line of a request, however small the broker's limits are."""
-LETTERS_AT_ONCE = 1000
 JOBS_WITH_ONE_ID = 20
 OPEN_STATES = frozenset({"scheduled", "blocked", "ready", "running", "retrying"})
 
 
 # The clients name `Entry` in their own signatures.
 def with_ids(engine: Engine, topic: str | None, listing: Steps[list[Entry]]) -> Steps[list[Entry]]:  # noqa: UP047
-    """Adds the texts of their ids to a list, unless the broker is too old or the user may not read the topic."""
+    """Adds the texts of their ids to a list, unless the user may not read the topic."""
     entries = yield from listing
     texts: dict[tuple[str | None, int], str] = {}
     for log in {entry._log for entry in entries}:
@@ -38,7 +37,7 @@ def with_ids(engine: Engine, topic: str | None, listing: Steps[list[Entry]]) -> 
                 found = yield from engine.ask(jobs.id_texts(log or topic, offsets[start : start + OFFSETS_AT_ONCE]))
             except Refused as refused:
                 # The topic may also have grown since.
-                if refused.code not in ("BAD_REQUEST", "DENIED", "BAD_NAME"):
+                if refused.code not in ("DENIED", "BAD_NAME"):
                     raise
                 return entries
             texts.update(((log, offset), text) for offset, text in found)
@@ -53,11 +52,11 @@ def _done(engine: Engine, topic: str | None, queue: str, max: int) -> Steps[list
     found = yield from engine.ask(jobs.done(topic, queue, max))
     # Each partition has listed its own.
     found = sorted(found, key=lambda job: -job.at_ms)[:max]
-    logs = yield from partitions.covered(engine, topic)
+    logs = yield from partitions.listed(engine, topic)
     if len(logs) == 1:
-        return [replace(job, partition=logs[0].number) for job in found]
+        return found
     names = {log.number: log.name for log in logs}
-    return [replace(job, _log=names.get(job.partition or 0)) for job in found]
+    return [replace(job, _log=names.get(job.partition)) for job in found]
 
 
 def cancel(engine: Engine, topic: str | None, queue: str, named: Sequence[Location], id: Id | None) -> Steps[int]:
@@ -80,43 +79,23 @@ def settle(
     engine: Engine, verb: str, topic: str | None, queue: str | None, selection: Selection, of_id: Id | Omitted
 ) -> Steps[int]:
     """Retries or discards dead letters."""
-    has_partitions = engine.connector.options.partitions
     if (id := check.narrowing("id", of_id, jobs.ALL_FAILED)) is None:
-        return (yield from engine.ask(jobs.settle(verb, topic, queue, selection, has_partitions)))
+        return (yield from engine.ask(jobs.settle(verb, topic, queue, selection)))
     if any(part is not None for part in selection):
-        raise ValueError("id= names the job alone; leave out jobs=, offsets=, key= and text=")
+        raise ValueError("id= names the job alone; leave out jobs=, key= and text=")
     # Older jobs, and the later ones of a batch, are only found in the topic. This comes first, or it could find a retry
     # that has failed again meanwhile.
     steps = yield from _steps(engine, topic, id, search=False)
     count = 0
-    try:
-        # A letter has the text, also after its job was removed from the topic.
-        if isinstance(check.publish_id(id), str):
-            count = yield from engine.ask(jobs.settle_by_id_text(verb, topic, queue, str(id)))
-    except Refused as refused:
-        # The broker is older than these texts.
-        if refused.code != "BAD_REQUEST":
-            raise
+    # A letter has the text, also after its job was removed from the topic.
+    if isinstance(check.publish_id(id), str):
+        count = yield from engine.ask(jobs.settle_by_id_text(verb, topic, queue, str(id)))
     if count == 0 and not steps:
         steps = yield from _steps(engine, topic, id, search=True)
     failed = [it.position for it in steps if it.state == "failed" and not it.is_settled and queue in (None, it.queue)]
-    if failed and has_partitions:
-        count += yield from engine.ask(jobs.settle(verb, topic, queue, selection._replace(jobs=failed), True))
-    elif failed:
-        offsets = yield from _letters_of(engine, topic, queue, failed)
-        count += yield from engine.ask(jobs.settle(verb, topic, queue, selection._replace(offsets=offsets), False))
+    if failed:
+        count += yield from engine.ask(jobs.settle(verb, topic, queue, selection._replace(jobs=failed)))
     return count
-
-
-def _letters_of(engine: Engine, topic: str | None, queue: str | None, failed: list[Position]) -> Steps[list[int]]:
-    """For a client without partitions, which can name only the letters of jobs."""
-    wanted = {str(job.offset).encode() for job in failed}
-    offsets: list[int] = []
-    last: Message | None = None
-    while letters := (yield from partitions.failed(engine, topic, queue, None, None, Page(0, last, LETTERS_AT_ONCE))):
-        offsets += [letter.offset for letter in letters if dict(letter.headers).get("dead-offset") in wanted]
-        last = letters[-1]
-    return offsets
 
 
 def _steps(engine: Engine, topic: str | None, id: Id, search: bool) -> Steps[list[JobStep]]:
@@ -131,5 +110,4 @@ def _positions(engine: Engine, topic: str | None, queue: str, id: Id, has_others
     # A misspelt queue must not look like a job that is done.
     if not any(step.queue == queue for step in steps):
         yield from engine.ask(jobs.pending(topic, queue, 0, 1))
-    current = [step.position for step in steps if step.queue == queue and step.state in OPEN_STATES]
-    return [job if engine.connector.options.partitions else job.offset for job in current]
+    return [step.position for step in steps if step.queue == queue and step.state in OPEN_STATES]

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import NamedTuple
 from urllib.parse import quote_from_bytes
 
 from . import _arguments as check
 from ._arguments import Omitted
 from ._position import Located, Location, Log, Position, by_log
-from ._protocol import Buffer, Id, Message, Request, Text, ask, ask_list, ask_messages, fields, id_words
+from ._protocol import Buffer, Id, Message, Request, Text, ask, ask_list, ask_messages, fields, id_words, partition_in
 
 Job = Position | Located
 SETTLED = {"RETRY": "RETRIED ", "DROP": "DROPPED "}
@@ -26,8 +26,7 @@ class Waiting(Located):
     """If it is not due: when it is, in milliseconds since 1970."""
     is_blocked: bool
     """It waits for another message of its key."""
-    partition: int | None = field(default=None, repr=False)
-    """As in `Published`."""
+    partition: int = field(default=0, repr=False)
     _log: str | None = field(default=None, repr=False, compare=False)
     id_text: str | None = field(default=None, repr=False, compare=False)
     """As in `Message`."""
@@ -52,8 +51,7 @@ class Pending(Located):
     """If it is reserved: the rest of the lease."""
     due_ms: int | None
     """If it is delayed: the rest of the delay."""
-    partition: int | None = field(default=None, repr=False)
-    """As in `Published`."""
+    partition: int = field(default=0, repr=False)
     _log: str | None = field(default=None, repr=False, compare=False)
     id_text: str | None = field(default=None, repr=False, compare=False)
     """As in `Message`."""
@@ -73,8 +71,7 @@ class DoneJob(Located):
     ran_ms: int | None
     """How long its last delivery took. `None`: a restart came between, or nobody had its lease."""
     worker: str | None
-    partition: int | None = None
-    """As in `Published`."""
+    partition: int = 0
     id_text: str | None = None
     """As in `Message`."""
     _log: str | None = field(default=None, repr=False, compare=False)
@@ -133,7 +130,6 @@ class FailedJob(Message):
 class Page(NamedTuple):
     """The arguments that choose a part of a list."""
 
-    first: int
     after: Waiting | Pending | Message | None
     max: int
 
@@ -152,28 +148,24 @@ class Selection(NamedTuple):
     """The arguments that choose failed jobs."""
 
     jobs: Iterable[Job] | None
-    offsets: Iterable[int] | None
     key: Text | None
     text: Text | None
 
     @staticmethod
-    def of(
-        jobs: Iterable[Job] | Omitted, offsets: Iterable[int] | Omitted, key: Text | Omitted, text: Text | Omitted
-    ) -> Selection:
+    def of(jobs: Iterable[Job] | Omitted, key: Text | Omitted, text: Text | Omitted) -> Selection:
         return Selection(
             jobs=check.narrowing("jobs", jobs, ALL_FAILED),
-            offsets=check.narrowing("offsets", offsets, ALL_FAILED),
             key=check.narrowing("key", key, ALL_FAILED),
             text=check.narrowing("text", text, ALL_FAILED),
         )
 
 
 def waiting(topic: str | None, queue: str, kind: str, first: int, max: int) -> Request[list[Waiting]]:
-    return ask_list("WAITING", topic, [_queue(queue), kind, *_page(first, max)], "WAITING ", _waiting)
+    return ask_list("WAITING", topic, [_queue(queue), kind, first, max], "WAITING ", _waiting)
 
 
 def pending(topic: str | None, queue: str, first: int, max: int) -> Request[list[Pending]]:
-    return ask_list("PENDING", topic, [_queue(queue), *_page(first, max)], "PENDING ", _pending)
+    return ask_list("PENDING", topic, [_queue(queue), first, max], "PENDING ", _pending)
 
 
 def done(topic: str | None, queue: str, max: int) -> Request[list[DoneJob]]:
@@ -215,8 +207,6 @@ def job_steps(topic: str | None, job: Job | str | int | None, id: Id | None = No
         name = _id_word(id)
     elif isinstance(job, int):
         name = str(check.integer("job", job))
-    elif isinstance(job, Located) and not isinstance(job, Message) and job._locate()[0].partition is None:
-        name = str(job._locate()[1])
     else:
         name = str(_job_name(job))
     return ask_list("JOB", topic, [name], "JOB ", _step)
@@ -225,7 +215,7 @@ def job_steps(topic: str | None, job: Job | str | int | None, id: Id | None = No
 def cancel(topic: str | None, queue: str, offsets: Sequence[Location]) -> list[Request[int]]:
     """A request for each partition."""
     return [
-        _count("CANCEL", target.log.name or topic, _queue(queue), target.words(), [], "CANCELLED ").naming(target)
+        _count("CANCEL", target.log.name or topic, _queue(queue), target.words(), [], "CANCELLED ")
         for target in by_log(offsets)
     ]
 
@@ -233,7 +223,7 @@ def cancel(topic: str | None, queue: str, offsets: Sequence[Location]) -> list[R
 def failed(
     topic: str | None, queue: str | None, key: Text | None, text: Text | None, first: int, max: int, own_log: bool
 ) -> Request[list[Message]]:
-    words = [_queue_or_all(queue), *_page(first, max), *_filters(key, text), *(["own-log"] if own_log else [])]
+    words = [_queue_or_all(queue), first, max, *_filters(key, text), *(["own-log"] if own_log else [])]
     request = ask_messages("FAILED", topic, words, 0)
 
     def letters(buffer: Buffer) -> Generator[None, None, list[Message]]:
@@ -243,20 +233,12 @@ def failed(
     return Request(request.data, letters)
 
 
-def settle(verb: str, topic: str | None, queue: str | None, selection: Selection, partitions: bool) -> Request[int]:
+def settle(verb: str, topic: str | None, queue: str | None, selection: Selection) -> Request[int]:
     """`verb` is RETRY or DROP."""
     chosen: Sequence[object] = ["all"]
-    if selection.jobs is not None and selection.offsets is not None:
-        raise ValueError("both jobs and offsets are given; give only one of them")
     if selection.jobs is not None:
         chosen = [_job_name(job) for job in check.items("jobs", "a list of positions", selection.jobs)]
-    elif selection.offsets is not None:
-        if partitions:
-            # The broker would look for a letter of `shop#2.dead` in `shop.dead`, and find another job.
-            raise ValueError("with partitions=True, offsets= can't name a failed job; pass jobs=[letter]")
-        chosen = _offsets(selection.offsets)
-    request = _count(verb, topic, _queue_or_all(queue), chosen, _filters(selection.key, selection.text), SETTLED[verb])
-    return replace(request, needs_partitions=selection.jobs is not None and bool(chosen))
+    return _count(verb, topic, _queue_or_all(queue), chosen, _filters(selection.key, selection.text), SETTLED[verb])
 
 
 def _job_name(job: object) -> Position:
@@ -284,14 +266,6 @@ def _queue_or_all(queue: str | None) -> str:
     return "*" if queue is None else _queue(queue)
 
 
-def _offsets(offsets: Iterable[int]) -> list[int]:
-    return [check.integer("offset", offset) for offset in check.items("offsets", "a list of offsets", offsets)]
-
-
-def _page(first: int, max: int) -> list[int]:
-    return [check.integer("first", first), check.integer("max", max)]
-
-
 def _filters(key: Text | None, text: Text | None) -> list[str]:
     given = {"key": key, "text": text}
     return [f"{name}={quote_from_bytes(check.data(name, value), safe='')}" for name, value in given.items() if value is not None]
@@ -303,8 +277,7 @@ def _number(text: str | None) -> int | None:
 
 def _waiting(text: str) -> Waiting:
     found = fields(text)
-    at_ms, partition = _number(found.get("at")), _number(found.get("partition"))
-    return Waiting(int(text.split(" ")[0]), at_ms, found["state"] == "blocked", partition)
+    return Waiting(int(text.split(" ")[0]), _number(found.get("at")), found["state"] == "blocked", partition_in(text))
 
 
 def _pending(text: str) -> Pending:
@@ -317,7 +290,7 @@ def _pending(text: str) -> Pending:
         peer=found.get("peer"),
         left_ms=_number(found.get("leftMs")),
         due_ms=_number(found.get("dueMs")),
-        partition=_number(found.get("partition")),
+        partition=partition_in(text),
     )
 
 
@@ -329,7 +302,7 @@ def _done(text: str) -> DoneJob:
         deliveries=int(found["deliveries"]),
         ran_ms=_number(found.get("ranMs")),
         worker=found.get("peer"),
-        partition=_number(found.get("partition")),
+        partition=partition_in(text),
     )
 
 

@@ -6,7 +6,6 @@ from collections.abc import Generator
 from dataclasses import dataclass, field
 
 from . import _arguments as check
-from ._errors import Refused
 from ._protocol import Buffer, Request, ask, fields, reply_after
 
 
@@ -40,13 +39,8 @@ class KafkaTransaction:
 def list_open() -> Request[list[KafkaTransaction]]:
     def reply(buffer: Buffer) -> Generator[None, None, list[KafkaTransaction]]:
         found: list[KafkaTransaction] = []
-        try:
-            while not (line := (yield from buffer.line())).startswith(b"END "):
-                _add_line(found, line)
-        except Refused as refused:
-            # A broker that does not know the request has no transactions.
-            if refused.code != "BAD_REQUEST":
-                raise
+        while not (line := (yield from buffer.line())).startswith(b"END "):
+            _add_line(found, line)
         return found
 
     return Request(b"KAFKATXNS\n", reply)

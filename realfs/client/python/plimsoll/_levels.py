@@ -9,10 +9,8 @@ from typing import Protocol
 from weakref import WeakKeyDictionary
 
 from ._callers import FORCER, PUBLISHER
-from ._errors import LevelNotReached
 from ._link import Link
-from ._protocol import Level, Published
-from ._transaction import Committed
+from ._protocol import Level
 
 log = logging.getLogger("plimsoll")
 
@@ -61,13 +59,3 @@ class Unforced:
             if caller is not None and distance < told_at.get(caller, 0):
                 is_lost, told_at[caller] = True, distance
         return is_lost
-
-
-def check_level(asked: Level | None, result: object) -> None:
-    """Raises if a reply names less than REPLICATED, although that was asked for."""
-    if asked is not Level.REPLICATED:
-        return
-    reached = result.level if isinstance(result, (Published, Committed)) else result[1] if isinstance(result, tuple) else result
-    assert isinstance(reached, Level)
-    if reached < asked:
-        raise LevelNotReached(f"asked for {asked.name}, but reached only {reached.name}: the broker has too few copies", result)

@@ -11,8 +11,10 @@ from typing import Any
 from ._connection import Address
 from ._errors import PlimsollError, Refused
 from ._held import Held
-from ._legacy_sentences import requires_tls
 from ._protocol import Buffer, Level, Published, Request
+
+TLS_REFUSALS = (b"ERR DENIED this port requires TLS", b"\x15\x03")
+"""How a TLS port answers a plain connection, before it can ask for causes. A proxy may send a TLS alert."""
 
 
 class TlsRequired(ConnectionError):
@@ -94,7 +96,7 @@ class Link(ABC):
         return call
 
     def feed(self, data: bytes) -> None:
-        if not self.received_at and requires_tls(data):
+        if not self.received_at and data.startswith(TLS_REFUSALS):
             self.fail(TlsRequired("this port requires TLS; pass tls=ssl.create_default_context()"))
             return
         self.received_at = time.monotonic()

@@ -19,21 +19,18 @@ from ._steps import Steps
 
 
 def listed(engine: Engine, topic: str | None) -> Steps[list[Partition]]:
-    try:
-        return (yield from engine.ask(requests.partitions(topic_name(topic))))
-    except Refused as refused:
-        if refused.code != "BAD_REQUEST":
-            raise
-    return (yield from engine.ask(requests.partitions_by_settings(topic_name(topic))))
+    return engine.ask(requests.partitions(topic_name(topic)))
 
 
 def positions(engine: Engine, topic: str | None, request: Request[Offsets]) -> Steps[list[Position]]:
-    """Sends a request whose reply has an offset for each partition."""
+    """Sends a request whose reply has an offset for each partition that it acts on."""
     offsets = yield from engine.ask(request)
-    # The name may be that of a single partition, whose index the reply does not tell.
-    partitions = yield from listed(engine, topic)
-    pairs = zip(partitions, offsets, strict=False)
-    return [Position(partition.number, offset) for partition, offset in pairs if offset is not None]
+    if request.target.log.partition is not None:
+        numbers = [request.target.log.partition]
+    else:
+        # The name may be that of a single partition, whose index the reply does not tell.
+        numbers = [partition.number for partition in (yield from listed(engine, topic))]
+    return [Position(number, offset) for number, offset in zip(numbers, offsets, strict=False) if offset is not None]
 
 
 def waiting(engine: Engine, topic: str | None, queue: str, kind: str, page: Page) -> Steps[list[Waiting]]:
@@ -50,7 +47,7 @@ def failed(
     first, max = _bounds(page)
     whole = jobs.failed(topic, queue, key, text, first, max, own_log=False)
     try:
-        logs = yield from covered(engine, f"{topic_name(topic)}.dead")
+        logs = yield from listed(engine, f"{topic_name(topic)}.dead")
     except Refused as refused:
         # No job has failed yet, or the topic is missing. FAILED tells which.
         if refused.code != "NO_TOPIC":
@@ -65,7 +62,7 @@ def failed(
         letters = yield from _list_logs(engine, logs, page, of_log)
     else:
         letters = yield from engine.ask(whole)
-    return [letter if letter.partition is None else FailedJob(**vars(letter)) for letter in letters]
+    return [FailedJob(**vars(letter)) for letter in letters]
 
 
 def job(engine: Engine, topic: str | None, name: JobName) -> Steps[list[JobStep]]:
@@ -93,25 +90,14 @@ def job(engine: Engine, topic: str | None, name: JobName) -> Steps[list[JobStep]
     return steps
 
 
-def covered(engine: Engine, topic: str | None) -> Steps[list[Partition]]:
-    """The partitions for which a name stands. Empty: the client has not asked for that, or the broker is too old."""
-    if engine.connector.options.partitions and (yield from engine.session.connect()).buffer.has_partitions:
-        return (yield from listed(engine, topic))
-    return []
-
-
 def _list[Entry: (Waiting, Pending, Message)](
     engine: Engine, topic: str | None, page: Page, request: Callable[[str | None, int, int], Request[list[Entry]]]
 ) -> Steps[list[Entry]]:
     whole = request(topic, *_bounds(page))
-    partitions = yield from covered(engine, topic)
+    partitions = yield from listed(engine, topic)
     if len(partitions) > 1:
         return (yield from _list_logs(engine, partitions, page, request))
-    entries = yield from engine.ask(whole)
-    for index, entry in enumerate(entries):
-        if partitions and entry.partition is None:
-            entries[index] = replace(entry, partition=partitions[0].number)
-    return entries
+    return (yield from engine.ask(whole))
 
 
 def _list_logs[Entry: (Waiting, Pending, Message)](
@@ -123,8 +109,6 @@ def _list_logs[Entry: (Waiting, Pending, Message)](
         previous, _ = page.after._locate()
         # An entry without the name of a log is from before the topic grew.
         logs = logs[next((index for index, log in enumerate(logs) if log.name == previous.name), 0) :]
-    elif first > 0:
-        raise ValueError("first= is an offset, but the topic has several partitions; pass the last entry as after=")
     entries: list[Entry] = []
     missing = 0
     for log in logs:
@@ -147,11 +131,9 @@ def _list_logs[Entry: (Waiting, Pending, Message)](
 
 def _bounds(page: Page) -> tuple[int, int]:
     """The first offset, and the most entries."""
-    first, max = check.integer("first", page.first), check.integer("max", page.max)
+    max = check.integer("max", page.max)
     if page.after is None:
-        return first, max
+        return 0, max
     if not isinstance(page.after, (Waiting, Pending, Message)):
         raise TypeError(check.wrong("after", "the last entry of the previous list", page.after))
-    if first > 0:
-        raise ValueError("a list has both first and after; give only one of them")
     return page.after.offset + 1, max

@@ -8,8 +8,6 @@ from typing import NamedTuple
 
 from . import _arguments as check
 
-NEEDS_PARTITIONS = "create the client with partitions=True; if you did, upgrade the broker"
-
 
 @dataclass(frozen=True, order=True)
 class Position:
@@ -55,9 +53,9 @@ class Located:
 
     @property
     def position(self) -> Position:
-        """Raises `ValueError` if `partition` is None."""
         log, offset = self._locate()
-        return known_position(log.partition, offset)
+        assert log.partition is not None, "only a bare offset has no partition"
+        return Position(log.partition, offset)
 
     def _locate(self) -> tuple[Log, int]:
         raise NotImplementedError
@@ -72,20 +70,11 @@ class Target(NamedTuple):
     log: Log
     offsets: tuple[int, ...]
 
-    @property
-    def uses_positions(self) -> bool:
-        """Unlike a bare offset, a position stays valid if a topic with one partition has grown since."""
-        return self.log.name is None and self.log.partition is not None
-
     def words(self) -> list[str]:
-        prefix = f"{self.log.partition}:" if self.uses_positions else ""
+        """Unlike a bare offset, a position stays valid if a topic with one partition has grown since."""
+        uses_positions = self.log.name is None and self.log.partition is not None
+        prefix = f"{self.log.partition}:" if uses_positions else ""
         return [f"{prefix}{offset}" for offset in self.offsets]
-
-
-def known_position(partition: int | None, offset: int) -> Position:
-    if partition is None:
-        raise ValueError(f"the partition of offset {offset} is unknown; {NEEDS_PARTITIONS}")
-    return Position(partition, offset)
 
 
 def locate(location: Location | str, argument: str = "offset") -> Target:

@@ -6,14 +6,13 @@ from collections.abc import Generator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from enum import IntEnum
-from functools import partial
-from typing import Any, Callable, Generic, NamedTuple, TypeVar, Union
+from typing import Any, Callable, ClassVar, Generic, NamedTuple, TypeVar, Union
 from urllib.parse import quote_from_bytes, unquote, unquote_to_bytes
 
 from . import _arguments as check
 from ._arguments import Null
 from ._errors import PlimsollError, Refused
-from ._position import Located, Log, Position, Target, known_position
+from ._position import Located, Log, Position, Target
 
 T = TypeVar("T")
 Text = Union[str, bytes]
@@ -44,20 +43,14 @@ class Published(Located):
 
     offset: int
     level: Level
-    duplicate: bool | None = field(default=None, compare=False)
-    """The topic already had this id: nothing new was stored, and `offset` is the earlier one. `None`: the broker is too old to tell."""
-    degraded: bool = field(default=False, compare=False)
-    """`level` is lower than the one that was asked for: DURABLE instead of REPLICATED."""
-    partition: int | None = None
-    """`None`: the client has no `partitions=True`, or the broker is too old to tell."""
+    duplicate: bool = field(default=False, compare=False)
+    """The topic already had this id: nothing new was stored, and `offset` is the earlier one."""
+    partition: int = field(default=0, kw_only=True)
+    degraded: ClassVar[bool] = False
+    """Always false, because the broker refuses a level that it can't reach."""
 
     def _locate(self) -> tuple[Log, int]:
         return Log(self.partition), self.offset
-
-    def __repr__(self) -> str:
-        flags = "".join(f", {flag}=True" for flag in ("duplicate", "degraded") if getattr(self, flag))
-        partition = "" if self.partition is None else f", partition={self.partition}"
-        return f"Published(offset={self.offset}, level={self.level!r}{flags}{partition})"
 
 
 @dataclass(frozen=True)
@@ -96,8 +89,7 @@ class Message(Located):
     """The value is null, and not only empty."""
     null_headers: tuple[int, ...] = field(default=(), repr=False)
     """The indexes of the headers whose values are null."""
-    partition: int | None = field(default=None, repr=False)
-    """As in `Published`."""
+    partition: int = field(default=0, repr=False)
     _log: str | None = field(default=None, repr=False, compare=False)
     id_text: str | None = field(default=None, repr=False, compare=False)
     """The text that was its id, such as `order-77`, up to 255 bytes. A dead letter and a retry keep it."""
@@ -109,7 +101,7 @@ class Message(Located):
     def failed_job(self) -> Position | None:
         """If this is a dead letter: the position that its job has in the job's own topic."""
         offset = dict(self.headers).get("dead-offset", b"")
-        return known_position(self.partition, int(offset)) if offset.isdigit() else None
+        return Position(self.partition, int(offset)) if offset.isdigit() else None
 
 
 @dataclass(frozen=True)
@@ -121,8 +113,7 @@ class Gap(Located):
 
     first: int
     next: int
-    partition: int | None = field(default=None, repr=False)
-    """As in `Published`."""
+    partition: int = field(default=0, repr=False)
     _log: str | None = field(default=None, repr=False, compare=False)
 
     def _locate(self) -> tuple[Log, int]:
@@ -142,12 +133,6 @@ class Buffer:
     def __init__(self) -> None:
         self._data = bytearray()
         self._at = 0
-        self.marks_duplicates = False
-        """Whether the broker has agreed to mark duplicates in these bytes."""
-        self.has_transactions = False
-        """Whether the broker that sends them has said that it knows TX."""
-        self.has_partitions = False
-        """Whether the broker has agreed to tell partitions, and to take positions."""
 
     def unread(self) -> bytes:
         return bytes(self._data[self._at :])
@@ -188,13 +173,11 @@ class Request(Generic[T]):
     wait_ms: int = 0
     """How long the broker may wait before it replies."""
     level: Level | None = None
-    """The level that it asks for."""
+    """The level that a FORCE names."""
     has_id: bool = False
     group: Group | None = None
     target: Target = Target(Log(), ())
     """The messages that it names."""
-    needs_partitions: bool = False
-    """The broker understands it only after `ENABLE partitions`."""
     parts: tuple[Request[Any], ...] | None = None
     """Those of a transaction. Its `group` is the first one that they name."""
 
@@ -203,15 +186,12 @@ class Request(Generic[T]):
         return self.data.partition(b" ")[0]
 
     def naming(self, target: Target) -> Request[T]:
-        return replace(self, target=target, needs_partitions=target.uses_positions)
+        return replace(self, target=target)
 
 
-def level_word(level: Level | None) -> tuple[str, Level]:
-    """The word that asks for a level or for the broker's default, and the least level that the reply can have."""
-    if level is None:
-        return "DEFAULT", Level.DURABLE
-    level = as_level(level)
-    return level.name, level
+def level_word(level: Level | None) -> str:
+    """The word that asks for a level, or for the broker's default."""
+    return "DEFAULT" if level is None else as_level(level).name
 
 
 def as_level(level: object) -> Level:
@@ -259,6 +239,11 @@ def fields(text: str) -> dict[str, str]:
     return {name: unquote(value) for name, value in pairs}
 
 
+def partition_in(text: str) -> int:
+    """The line of a topic with one partition names none."""
+    return int(fields(text).get("partition", 0))
+
+
 def ask_list(verb: str, topic: str | None, words: Sequence[object], start: str, read: Callable[[str], T]) -> Request[list[T]]:
     """A request whose reply is a list of lines."""
 
@@ -278,32 +263,32 @@ def ask_messages(verb: str, topic: str | None, words: Sequence[object], wait_ms:
 
     def reply(buffer: Buffer) -> Generator[None, None, list[Message | Gap]]:
         found: list[Message | Gap] = []
-        log = _only_log(topic_name(topic)) if buffer.has_partitions else Log()
+        partition, log = 0, _only_log(topic_name(topic))
         while True:
             line = yield from buffer.line()
             if line.startswith(b"END "):
                 return found
             if line.startswith(b"FROM "):
                 text = reply_after(line, "FROM ")
-                log = Log(int(fields(text).get("partition", 0)), unquote(text.split(" ")[0]))
+                partition, log = partition_in(text), unquote(text.split(" ")[0])
                 continue
             if line.startswith(b"GAP "):
                 first, end = line[4:].split(b" ")
-                found.append(Gap(int(first), int(end), log.partition, log.name))
+                found.append(Gap(int(first), int(end), partition, log))
                 continue
             words = reply_after(line, "MSGX ").split(" ")
             value = yield from buffer.take(int(words[1]))
-            found.append(_message(log, int(words[0]), value, words[2:]))
+            found.append(_message(partition, log, int(words[0]), value, words[2:]))
 
     return Request(request_line(verb, topic, words), reply, wait_ms)
 
 
-def _only_log(topic: str) -> Log:
+def _only_log(topic: str) -> str | None:
     """Where a reply without FROM comes from. Dead letters keep the name of their log when their topic grows."""
-    return Log(0, topic if topic.endswith(".dead") else None)
+    return topic if topic.endswith(".dead") else None
 
 
-def _message(log: Log, offset: int, value: bytes, words: Sequence[str]) -> Message:
+def _message(partition: int, log: str | None, offset: int, value: bytes, words: Sequence[str]) -> Message:
     pairs = [word.split("=", 1) for word in words]
     known = dict(pairs)
     producer, _, sequence = known.get("id", "").partition(":")
@@ -319,8 +304,8 @@ def _message(log: Log, offset: int, value: bytes, words: Sequence[str]) -> Messa
         int(known["deliveries"]) if "deliveries" in known else None,
         "value" in nulls,
         tuple(int(index) for index in nulls if index.isdigit()),
-        log.partition,
-        log.name,
+        partition,
+        log,
         unquote(known["idText"]) if "idText" in known else None,
     )
 
@@ -375,7 +360,7 @@ def publish_batch(topic: str | None, level: Level | None, messages: Sequence[Pub
 
 
 def _priority_words(messages: Sequence[Publication | Value]) -> list[str]:
-    """An older broker knows no priorities, and the lowest needs no word."""
+    """The lowest priority needs no word."""
     priorities = {check.priority(it.priority) if isinstance(it, Publication) else 0 for it in messages}
     if len(priorities) > 1:
         raise ValueError("the messages of a batch have one priority; use a Transaction for several")
@@ -395,21 +380,15 @@ def id_words(id: Id | None) -> list[str]:
 
 
 def _publish(verb: str, topic: str | None, level: Level | None, words: Sequence[object], body: bytes, has_id: bool) -> Request[Published]:
-    word, least = level_word(level)
-    data = request_line(verb, topic, [word, *words]) + body + b"\n"
-    return Request(data, partial(read_published, least, has_id), level=least, has_id=has_id)
+    request = ask(verb, topic, [level_word(level), *words], "OK ", published)
+    return Request(request.data + body + b"\n", request.read, has_id=has_id)
 
 
-def read_published(asked: Level, has_id: bool, buffer: Buffer) -> Generator[None, None, Published]:
-    text = reply_after((yield from buffer.line()), "OK ")
-    offset, level = number_and_level(text)
-    duplicate = "duplicate=yes" in text.split(" ") if buffer.marks_duplicates or not has_id else None
-    partition = int(fields(text).get("partition", 0)) if buffer.has_partitions else None
-    return Published(offset, level, duplicate, level < asked, partition)
+def published(text: str) -> Published:
+    offset, level, *words = text.split(" ")
+    return Published(int(offset), reached_level(level), "duplicate=yes" in words, partition=partition_in(text))
 
 
-def number_and_level(text: str) -> tuple[int, Level]:
-    """What a reply tells that names a level."""
-    number, level = text.split(" ")[:2]
-    # A newer broker may have more levels. They include DURABLE.
-    return int(number), Level[level] if level in Level.__members__ else Level.DURABLE
+def reached_level(word: str) -> Level:
+    """A newer broker may have more levels. They include DURABLE."""
+    return Level.__members__.get(word, Level.DURABLE)

@@ -112,7 +112,7 @@ class Comparison:
         raise Diverged(str(self._link.address), resume)
 
     def _find_time(self, topic: str, time_ms: int) -> Steps[int]:
-        request = requests.find_time_all(self._log.name or topic, time_ms)
+        request = requests.find_time(self._log.name or topic, time_ms)
         offsets = yield from self._session.exchange(self._link, request)
         # The name of a single log gets a single offset.
         index = (self._log.partition or 0) if len(offsets) > 1 else 0

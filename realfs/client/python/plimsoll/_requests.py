@@ -24,7 +24,6 @@ from ._protocol import (
     ask_messages,
     fields,
     level_word,
-    number_and_level,
     topic_name,
 )
 
@@ -35,6 +34,8 @@ Offsets = list[Optional[int]]
 """One for each partition. `None`: the request has left that partition out."""
 REASON_BYTES = 1024
 """The broker keeps no more."""
+FEATURES = ("duplicates", "transactions", "causes", "partitions", "run-times", "job-details", "guarded-queues")
+"""Every connection enables them. Brokers have all of them from version 0.8.0 on."""
 
 
 class Partition(NamedTuple):
@@ -94,26 +95,18 @@ def fetch(topic: str | None, group: str, max: int, wait_ms: int) -> Request[list
     return _deliver("FETCH", _group(topic, group), _integers(max=max, wait_ms=wait_ms), wait_ms)
 
 
-def ack(topic: str | None, group: str, offset: Location) -> Request[int]:
-    return _ask_about("ACK", _group(topic, group), locate(offset), [], "ACKED ", _number)
+def _level(level: Level | None) -> list[str]:
+    return [] if level is None else [as_level(level).name]
 
 
-def ack_at(topic: str | None, group: str, offset: Location, level: Level) -> Request[tuple[int, Level]]:
-    level = as_level(level)
-    request = _ask_about("ACK", _group(topic, group), locate(offset), [level.name], "ACKED ", number_and_level)
-    return replace(request, level=level)
+def ack(topic: str | None, group: str, offset: Location, level: Level | None = None) -> Request[int]:
+    return _ask_about("ACK", _group(topic, group), locate(offset), _level(level), "ACKED ", _number)
 
 
-def seek(topic: str | None, group: str, to: Location | str) -> Request[int]:
-    if isinstance(to, str) and ":" not in to:
-        return _ask_group("SEEK", _group(topic, group), [word("to", to)], "SOUGHT ", _number)
-    return _ask_about("SEEK", _group(topic, group), locate(to, "to"), [], "SOUGHT ", _number)
-
-
-def seek_all(topic: str | None, group: str, to: str | datetime) -> Request[Offsets]:
-    if not (isinstance(to, datetime) or to in ("start", "end") or str(to).startswith("time=")):
-        raise ValueError(check.wrong("to", '"start", "end", "time=<ms>" or a datetime', to))
-    return _ask_group("SEEK", _group(topic, group), [_place("to", to)], "SOUGHT ", _offsets)
+def seek(topic: str | None, group: str, to: Location | str | datetime) -> Request[Offsets]:
+    if isinstance(to, datetime) or (isinstance(to, str) and ":" not in to):
+        return _ask_group("SEEK", _group(topic, group), [_place("to", to)], "SOUGHT ", _offsets)
+    return _ask_about("SEEK", _group(topic, group), locate(to, "to"), [], "SOUGHT ", _offsets)
 
 
 def pause(topic: str | None, group: str) -> Request[None]:
@@ -124,44 +117,26 @@ def resume(topic: str | None, group: str) -> Request[None]:
     return ask("RESUME", topic, [escaped(name("a group or queue", group))], "RESUMED ", lambda _: None)
 
 
-def purge(topic: str, before: Location) -> Request[int]:
+def purge(topic: str, before: Location | Literal["end"]) -> Request[Offsets]:
     # A topic of None must not purge the default topic.
-    topic, target = name("topic", formatted(topic)), locate(before, "before")
-    return ask("PURGE", target.log.name or topic, target.words(), "PURGED ", _number).naming(target)
-
-
-def purge_all(topic: str) -> Request[Offsets]:
-    return replace(ask("PURGE", name("topic", formatted(topic)), ["end"], "PURGED ", _offsets), needs_partitions=True)
+    topic = name("topic", formatted(topic))
+    if before == "end":
+        return ask("PURGE", topic, ["end"], "PURGED ", _offsets)
+    target = locate(before, "before")
+    return ask("PURGE", target.log.name or topic, target.words(), "PURGED ", _offsets).naming(target)
 
 
 def read(topic: str | None, first: Target, max: int, wait_ms: int) -> Request[list[Message | Gap]]:
     words = [*first.words(), *_integers(max=max, wait_ms=wait_ms), "META"]
-    return ask_messages("READ", first.log.name or topic, words, wait_ms).naming(first)
+    return ask_messages("READ", first.log.name or topic, words, wait_ms)
 
 
-def find_time(topic: str | None, time_ms: int) -> Request[int]:
-    def only(text: str) -> int:
-        if len(_offsets(text)) > 1:
-            raise Refused("BAD_NAME", f"topic {topic_name(topic)} has several partitions; use find_time_all")
-        return _number(text)
-
-    return _find(topic, time_ms, only)
-
-
-def find_time_all(topic: str | None, time_ms: int) -> Request[Offsets]:
-    return _find(topic, time_ms, _offsets)
-
-
-def _find(topic: str | None, time_ms: int, read: Callable[[str], T]) -> Request[T]:
-    return ask("FIND", topic, [f"time={integer('time_ms', time_ms, -(2**63))}"], "FOUND ", read)
+def find_time(topic: str | None, time_ms: int) -> Request[Offsets]:
+    return ask("FIND", topic, [f"time={integer('time_ms', time_ms, -(2**63))}"], "FOUND ", _offsets)
 
 
 def reserve(topic: str | None, queue: str, max: int, wait_ms: int, lease_ms: Lease) -> Request[list[Message | Gap]]:
     return _deliver("RESERVE", _group(topic, queue), [*_integers(max=max, wait_ms=wait_ms), _lease(lease_ms)], wait_ms)
-
-
-def open_queue(topic: str | None, queue: str, at: int | str) -> Request[int]:
-    return _ask_group("OPEN", _group(topic, queue), [_place("at", at)], "OPENED ", _number)
 
 
 def create_queue(
@@ -174,8 +149,7 @@ def create_queue(
 
 
 def extend_queue(topic: str | None, queue: str, at: str | datetime) -> Request[Offsets]:
-    request = _ask_group("OPEN", _group(topic, queue), [_place("at", at), "extend"], "OPENED ", _offsets)
-    return replace(request, needs_partitions=True)
+    return _ask_group("OPEN", _group(topic, queue), [_place("at", at), "extend"], "OPENED ", _offsets)
 
 
 def configure(topic: str | None, queue: str, settings: Mapping[str, Setting]) -> Request[dict[str, str]]:
@@ -190,22 +164,16 @@ def claim(
 
 
 def force(level: Level | None) -> Request[Level]:
-    word, least = level_word(level)
-    return replace(ask("FORCE", None, [word], "FORCED ", lambda text: Level[text]), level=None if level is None else least)
+    request = ask("FORCE", None, [level_word(level)], "FORCED ", lambda text: Level[text])
+    return replace(request, level=None if level is None else as_level(level))
 
 
-def confirm(topic: str | None, queue: str, offsets: Sequence[Location]) -> list[Request[None]]:
+def confirm(
+    topic: str | None, queue: str, offsets: Sequence[Location], level: Level | None = None
+) -> list[Request[None]]:
     """A request for each partition."""
-    group = _group(topic, queue)
-    return [_ask_about("CONFIRM", group, target, [], "CONFIRMED ", lambda _: None) for target in by_log(offsets)]
-
-
-def confirm_at(topic: str | None, queue: str, offsets: Sequence[Location], level: Level) -> list[Request[Level]]:
-    def reached(text: str) -> Level:
-        return number_and_level(text)[1]
-
-    group = _group(topic, queue)
-    return [_ask_about("CONFIRM", group, target, [level.name], "CONFIRMED ", reached) for target in by_log(offsets)]
+    group, words = _group(topic, queue), _level(level)
+    return [_ask_about("CONFIRM", group, target, words, "CONFIRMED ", lambda _: None) for target in by_log(offsets)]
 
 
 def abort(topic: str | None, queue: str, offset: Location, delay_ms: int, reason: str | None = None) -> Request[None]:
@@ -281,24 +249,6 @@ def partitions(topic: str) -> Request[list[Partition]]:
     return ask_list("PARTITIONS", topic, [], "PARTITION ", partition)
 
 
-def partitions_by_settings(topic: str) -> Request[list[Partition]]:
-    """For a broker that is too old for PARTITIONS."""
-    settings = ask_list("SETTINGS", topic, [], "SETTING ", str.split)
-
-    def names(buffer: Buffer) -> Generator[None, None, list[Partition]]:
-        rows = yield from settings.read(buffer)
-        count = next((int(row[1]) for row in rows if row[0] == "partitions"), 1)
-        if count == 1:
-            return [Partition(topic, 0)]
-        # A partition has the settings of its topic.
-        _, mark, index = topic.rpartition("#")
-        if mark and index.isdecimal() and int(index) < count:
-            return [Partition(topic, int(index))]
-        return [Partition(f"{topic}#{number}", number) for number in range(count)]
-
-    return Request(settings.data, names)
-
-
 def groups(topic: str | None) -> Request[list[dict[str, str]]]:
     return ask_list("GROUPS", topic, [], "GROUP ", fields)
 
@@ -311,52 +261,35 @@ def queues(topic: str | None) -> Request[list[dict[str, str]]]:
 def is_healthy() -> Request[bool]:
     """`False`: the broker is starting, or has lost its object store. Another one may have taken over then, and this one would not know."""
     hello = ask("HELLO", None, [], "HELLO ", lambda text: fields(text).get("store") != "detached")
+    return _false_if_refused(hello, "STARTING")
 
+
+def enable_features(worker: int | None) -> Request[bool]:
+    """`False`: the broker lacks one of `FEATURES`."""
+    words = [*FEATURES] if worker is None else [*FEATURES, f"worker={worker}"]
+    enable = ask("ENABLE", None, words, "ENABLED", lambda text: set(FEATURES) <= set(text.split(" ")))
+    return _false_if_refused(enable, "BAD_REQUEST")
+
+
+def _false_if_refused(request: Request[bool], code: str) -> Request[bool]:
     def reply(buffer: Buffer) -> Generator[None, None, bool]:
         try:
-            return (yield from hello.read(buffer))
+            return (yield from request.read(buffer))
         except Refused as refused:
-            if refused.code != "STARTING":
+            if refused.code != code:
                 raise
             return False
 
-    return Request(hello.data, reply)
+    return Request(request.data, reply)
 
 
-def enable_features(partitions: bool, worker: int | None) -> Request[None]:
-    wanted = ["duplicates", "transactions", "causes", "job-details", "guarded-queues"]
-    if partitions:
-        wanted.append("partitions")
-    if worker is not None:
-        wanted.append(f"worker={worker}")
-    enable = ask("ENABLE", None, wanted, "ENABLED", lambda text: text.split(" "))
-
-    def reply(buffer: Buffer) -> Generator[None, None, None]:
-        try:
-            features = yield from enable.read(buffer)
-            buffer.marks_duplicates, buffer.has_transactions = "duplicates" in features, "transactions" in features
-            buffer.has_partitions = "partitions" in features
-        except Refused as refused:
-            # An older broker does not know the request. The other two answers come again for the caller's own request.
-            if refused.code not in ("BAD_REQUEST", "DENIED", "HALTED"):
-                raise
-
-    return Request(enable.data, reply)
+def introduce_consumer(consumer: str) -> Request[None]:
+    return ask("CONSUMER", None, [check.consumer(consumer)], "CONSUMING ", lambda _: None)
 
 
 def introduce_worker(worker: str, token: int) -> Request[None]:
     """Its leases outlast a restart, and its reservations can't undo the deletion of a queue."""
-    request = ask("WORKER", None, [f"name={escaped(worker)}", f"token={token}", "no-create"], "OK", lambda _: None)
-
-    def reply(buffer: Buffer) -> Generator[None, None, None]:
-        try:
-            yield from request.read(buffer)
-        except Refused as refused:
-            # As in `enable_features`.
-            if refused.code not in ("BAD_REQUEST", "DENIED", "HALTED"):
-                raise
-
-    return Request(request.data, reply)
+    return ask("WORKER", None, [f"name={escaped(worker)}", f"token={token}", "no-create"], "OK", lambda _: None)
 
 
 def ping() -> Request[None]:

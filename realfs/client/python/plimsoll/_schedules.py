@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, tzinfo
-from functools import partial
 from typing import Literal
 from urllib.parse import quote_from_bytes, unquote_to_bytes
 
 from . import _arguments as check
 from ._engine import Engine
 from ._position import Position
-from ._protocol import Headers, Level, Published, Request, Text, ask_list, fields, read_published, request_line
+from ._protocol import Headers, Published, Request, Text, ask, ask_list, fields, published
 from ._steps import Steps
 
 Overlap = Literal["allow", "skip"]
@@ -87,7 +86,7 @@ def delete(topic: str | None, name: str) -> Request[list[Schedule]]:
 
 
 def run(topic: str | None, name: str) -> Request[Published]:
-    return Request(request_line("SCHEDULE", topic, [_name(name), "run"]), partial(read_published, Level.DURABLE, False))
+    return ask("SCHEDULE", topic, [_name(name), "run"], "OK ", published)
 
 
 def listed(engine: Engine, topic: str | None) -> Steps[list[Schedule]]:

@@ -11,7 +11,6 @@ from ._connection import FIRST_PAUSE, LONGEST_PAUSE, STARTING_PAUSE, Address
 from ._connector import Connector, is_permanent, reply
 from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused
 from ._link import Call, Link, Signal
-from ._position import NEEDS_PARTITIONS
 from ._protocol import Request
 from ._steps import Refresh, Steps, Wait, sleep
 
@@ -59,20 +58,12 @@ class Session:
 
     def exchange(self, link: Link, request: Request[T], on_cancel: Callable[[Call[T]], None] | None = None) -> Steps[T]:
         """Sends a request on this very link, and repeats it while the broker is starting."""
-        if request.parts is not None and not link.buffer.has_transactions:
-            # It would refuse the first line, and run the parts one by one (P21).
-            raise Refused("BAD_REQUEST", f"the broker at {link.address} has no transactions; upgrade it")
-        if request.needs_partitions and not link.buffer.has_partitions:
-            raise Refused("BAD_REQUEST", f"this {request.verb.decode()} needs partitions; {NEEDS_PARTITIONS}")
         deadline = time.monotonic() + self._options.retry_for
         while True:
             call = link.send(request)
             try:
                 return (yield from self.result(call))
             except Refused as refused:
-                if refused.code == "BAD_NAME" and not self._options.partitions:
-                    cure = "to use all partitions of a topic, create the client with partitions=True"
-                    refused.args = (f"{refused}; {cure}",)
                 if refused.code != "STARTING" or time.monotonic() > deadline:
                     raise
             except BaseException:

@@ -93,7 +93,7 @@ class Shared:
     """The caller has named none, and was not told of others yet."""
     has_opened: bool = False
     """The queue was found or created. To create it again would undo a deletion, and run all jobs once more."""
-    running: set[tuple[int | None, int, int]] = field(default_factory=set)
+    running: set[tuple[int, int, int]] = field(default_factory=set)
     """The partition, the offset and the time of each job whose handler runs."""
     hung: int = 0
     """How many of those go on without a lease."""
@@ -127,7 +127,6 @@ class Slot:
             timeout=options.timeout,
             retry_for=0,
             failover=options.failover,
-            partitions=True,
             insecure=options.insecure,
         )
         self._client._options = replace(self._client._options, slot=options.slot)
@@ -180,7 +179,7 @@ class Slot:
             may_be_one_partition = has_settings and code in UNREADABLE
             if not (may_be_one_partition or _is_temporary(error)) or (code == "NO_GROUP" and not shared.creates_queue):
                 raise
-            # The queue may be gone now, and an older broker would create it at the next reserve.
+            # The queue may be gone now, or have other settings.
             shared.read_at = -math.inf
             if code == "NO_GROUP" and shared.has_opened:
                 self._note_missing_queue()
@@ -299,12 +298,8 @@ class Slot:
         """Gives back a job that another slot still runs. A broker that has restarted may not know of that."""
         if _key(job) not in self._shared.running:
             return False
-        try:
+        with suppress(PlimsollError):
             await self._client._ask(busy(self._shared.topic, self._shared.queue, job, BUSY_MS, False))
-        except PlimsollError as error:
-            # An older broker would deliver it again and again.
-            if isinstance(error, Refused) and error.code == "BAD_REQUEST":
-                return False
         self._client.close()
         return True
 
@@ -390,7 +385,7 @@ class Slot:
         try:
             await self._client.reject(self._shared.queue, job, topic=self._shared.topic, reason=reason)
         except Refused as refused:
-            # The broker is too old, or the job is a dead letter already.
+            # The job is a dead letter already.
             if refused.code != "BAD_REQUEST":
                 raise
             log.warning("%s: job %s is retried: %s", self._shared, _name(job, job.offset), refused)
@@ -482,7 +477,7 @@ class Slot:
         return min(FIRST_RETRY_MS << doublings, LONGEST_RETRY_MS)
 
 
-def _key(job: Message) -> tuple[int | None, int, int]:
+def _key(job: Message) -> tuple[int, int, int]:
     """After a failover another job can have the same position."""
     return job.partition, job.offset, job.time_ms
 

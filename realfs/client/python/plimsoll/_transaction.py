@@ -7,12 +7,28 @@ import time
 from collections.abc import Generator
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
+from typing import Any, ClassVar
 
 from . import _arguments as check
 from . import _requests as requests
-from ._position import Location, Position, known_position
-from ._protocol import Buffer, Delay, Headers, Id, Level, Publication, Request, Text, Value, as_level, ask, fields, level_word, publish
+from ._position import Location, Position
+from ._protocol import (
+    Buffer,
+    Delay,
+    Headers,
+    Id,
+    Level,
+    Publication,
+    Request,
+    Text,
+    Value,
+    as_level,
+    ask,
+    fields,
+    level_word,
+    publish,
+    reached_level,
+)
 
 
 @dataclass(frozen=True)
@@ -24,16 +40,16 @@ class Committed:
     """For each part: the offset of a publish, the committed offset after an ack, the number of messages of a confirm."""
     duplicate: bool = False
     """The id was known: no part was done again, and `results` is empty."""
-    degraded: bool = False
-    """`level` is lower than the one that was asked for: DURABLE instead of REPLICATED."""
-    partitions: tuple[int, ...] = field(default=(), repr=False)
-    """The partition of each result. Empty: the client has no `partitions=True`, or the broker is too old to tell."""
+    partitions: tuple[int, ...] = field(default=(), repr=False, kw_only=True)
+    """The partition of each result."""
+    degraded: ClassVar[bool] = False
+    """As in `Published`."""
 
     def position(self, part: int) -> Position:
         """Where the publish with this index, counted from 0 among all parts, was stored."""
         if self.duplicate:
             raise ValueError("a duplicate transaction has no results; check .duplicate first")
-        return known_position(self.partitions[part] if self.partitions else None, self.results[part])
+        return Position(self.partitions[part], self.results[part])
 
 
 class Transaction:
@@ -61,7 +77,7 @@ class Transaction:
         at: datetime | None = None,
         priority: int = 0,
     ) -> Transaction:
-        """Publishes a message. With `Client(partitions=True)`, its key chooses the partition."""
+        """Publishes a message. Its key chooses the partition."""
         id = None if self._has_publish else self._id
         message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
         self._parts.append(publish(topic, Level.DURABLE, message, id))
@@ -105,33 +121,27 @@ def commit(transaction: Transaction, level: Level | None) -> Request[Committed]:
     parts, has_id = tuple(transaction._parts), transaction._id is not None
     if has_id and not transaction._has_publish:
         raise ValueError("a transaction with an id needs a publish, whose topic remembers the id")
-    word, asked = level_word(None if level is None else max(as_level(level), Level.DURABLE))
+    word = level_word(None if level is None else max(as_level(level), Level.DURABLE))
     body = b"".join(part.data for part in parts)
-    line = ask("TX", None, [word, len(body)], "COMMITTED ", str)
+    line = ask("TX", None, [word, len(body)], "COMMITTED ", _committed)
 
     def reply(buffer: Buffer) -> Generator[None, None, Committed]:
-        committed = _committed((yield from line.read(buffer)), asked, buffer.has_partitions)
+        committed = yield from line.read(buffer)
         transaction._committed_at = time.monotonic()
         return committed
 
     return Request(
         line.data + body + b"\n",
         reply,
-        level=asked,
         has_id=has_id,
         group=next((part.group for part in parts if part.group is not None), None),
-        needs_partitions=any(part.needs_partitions for part in parts),
         parts=parts,
     )
 
 
-def _committed(text: str, asked: Level, has_partitions: bool) -> Committed:
-    name, *words = text.split(" ")
-    # A newer broker may have more levels. They include DURABLE.
-    level = Level.__members__.get(name, Level.DURABLE)
+def _committed(text: str) -> Committed:
+    level, *words = text.split(" ")
     results = tuple(int(word) for word in words if "=" not in word)
-    partitions: tuple[int, ...] = ()
-    if has_partitions and results:
-        listed = fields(text).get("partitions")
-        partitions = tuple(map(int, listed.split(","))) if listed else (0,) * len(results)
-    return Committed(level, results, "duplicate=yes" in words, level < asked, partitions)
+    listed = fields(text).get("partitions")
+    partitions = tuple(map(int, listed.split(","))) if listed else (0,) * len(results)
+    return Committed(reached_level(level), results, "duplicate=yes" in words, partitions=partitions)

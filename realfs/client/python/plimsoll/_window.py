@@ -12,7 +12,6 @@ from ._connection import FULL_PAUSE
 from ._engine import Engine, in_doubt
 from ._errors import CannotConnect, ConnectionLost, Refused
 from ._link import Call
-from ._levels import check_level
 from ._protocol import TEMPORARY, Level, Publication, Published, Request, Value, as_level, publish, topic_name
 from ._session import Session
 from ._steps import Invoke, Steps, sleep
@@ -80,8 +79,6 @@ class Window:
         while entry.outcome is None:
             yield from self._repeat(session)
         self._entries.popleft()
-        if isinstance(entry.outcome, Published):
-            check_level(entry.request.level, entry.outcome)
         return entry.outcome
 
     def _fill(self, session: Session) -> Steps[None]:

@@ -12,6 +12,7 @@ from plimsoll import AsyncClient, Client
 from .test_client import Broker, Waiting
 
 PATIENCE = 60
+ENABLED = b"ENABLED duplicates transactions causes partitions run-times job-details guarded-queues\n"
 
 
 def wait_until(condition):
@@ -35,7 +36,7 @@ class Case(unittest.TestCase):
         self.broker.kill()
         self.broker.start()
 
-    def script(self, *replies, enable=b"ENABLED duplicates\n"):
+    def script(self, *replies, enable=ENABLED):
         """Starts a server that gives these replies in turn. `None` cuts the connection. Returns the list of requests."""
         requests, remaining = [], iter(replies)
 

@@ -13,7 +13,19 @@ import unittest
 from collections.abc import Iterator
 from typing import Any
 
-from plimsoll import AsyncClient, CannotConnect, Client, ConnectionLost, Gap, Level, Message, Publication, Published, Refused
+from plimsoll import (
+    AsyncClient,
+    CannotConnect,
+    Client,
+    ConnectionLost,
+    Gap,
+    Level,
+    Message,
+    Position,
+    Publication,
+    Published,
+    Refused,
+)
 
 
 def free_port() -> int:
@@ -122,10 +134,10 @@ class Blocking(unittest.TestCase):
         with self.assertRaises(ConnectionLost):
             client.fetch("g")
         self.assertEqual([message.offset for message in client.fetch("g")], [1, 2])
-        self.assertEqual(client.seek("g", "end"), 3)
+        self.assertEqual(client.seek("g", "end"), [Position(0, 3)])
 
     def test_a_named_worker_confirms_on_its_next_connection(self) -> None:
-        worker, other = self.connect(consumer="w1"), self.connect()
+        worker, other = self.connect(consumer="w1:a@b#c+d"), self.connect()
         worker.publish("job")
         self.assertEqual([message.deliveries for message in worker.reserve("q", lease_ms=60_000)], [1])
         worker.close()
@@ -142,10 +154,11 @@ class Blocking(unittest.TestCase):
         client = self.connect()
         client.publish("old", level=Level.WRITTEN)
         self.assertEqual(client.force(), Level.DURABLE)
-        self.assertEqual(client.open("q", "end"), 1)
+        self.assertTrue(client.create_queue("q", "end"))
         client.publish("new")
         self.assertEqual([message.value for message in client.reserve("q")], [b"new"])
-        self.assertEqual(client.open("q", "start"), 2)
+        self.assertFalse(client.create_queue("q", "start"))
+        self.assertEqual([queue["next"] for queue in client.queues()], ["2"])
 
     def test_with_ids_every_message_is_stored_once_though_the_broker_is_killed(self) -> None:
         client = self.connect()

@@ -13,9 +13,10 @@ from unittest import mock
 
 from plimsoll import AsyncClient, CannotConnect, Client, ConnectionLost, Diverged, Level, Position, Published, Refused
 
+from .support import ENABLED
 from .test_client import Broker, Waiting, free_port
 
-FENCED = b"ERR HALTED fenced: another broker has taken over\n"
+FENCED = b"ERR HALTED;cause=fenced fenced: another broker has taken over\n"
 
 
 def address(broker: Broker) -> str:
@@ -49,7 +50,7 @@ class Blocking(unittest.TestCase):
         class Handler(socketserver.StreamRequestHandler):
             def handle(self) -> None:
                 for line in self.rfile:
-                    self.wfile.write({b"ENABLE": b"ERR BAD_REQUEST unknown\n", **replies}.get(line.split()[0], b""))
+                    self.wfile.write({b"ENABLE": ENABLED, **replies}.get(line.split()[0], b""))
 
         server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler)
         server.daemon_threads = True
@@ -102,7 +103,7 @@ class Blocking(unittest.TestCase):
         publisher.publish("kept", topic="t#0")
         publisher.publish_batch(["a", "b"], topic="t#1")
         new = self.standby(old)
-        reader = self.connect([address(old), address(new)], partitions=True)
+        reader = self.connect([address(old), address(new)])
         reader.publish_batch(["lost"] * 3, topic="t#1")
         for position in (Position(1, 4), Position(0, 0)):
             reader.read(position, topic="t")
@@ -117,7 +118,7 @@ class Blocking(unittest.TestCase):
         fenced, new = self.scripted({b"HELLO": b"HELLO version=1\n", b"PUBN": FENCED}), self.broker()
         with self.assertRaises(Refused) as raised:
             self.connect(fenced).publish("a")
-        self.assertTrue(raised.exception.is_fenced)
+        self.assertEqual(raised.exception.cause, "fenced")
         client = self.connect([fenced, address(new)])
         self.assertRaisesRegex(ConnectionLost, "fenced", client.publish, "a")
         self.assertEqual(client.publish("b").offset, 0)

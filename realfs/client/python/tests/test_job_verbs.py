@@ -3,7 +3,7 @@
 import time
 from datetime import timedelta
 
-from plimsoll import AsyncWorker, Refused, Reject, should_stop
+from plimsoll import AsyncWorker, Reject, should_stop
 
 from .support import PATIENCE, wait_until
 from .test_worker import WithTasks, WorkerCase
@@ -65,11 +65,6 @@ class Threads(WorkerCase):
 
         self.assertEqual([offsets(id="first"), offsets(id="first", search=True), offsets(id=(7, 1))], [[], [0], [3]])
         self.assertEqual([offsets(key="anna", last=2), offsets(key="ben")], [[2, 3], []])
-
-    def test_a_topic_with_partitions_names_the_cure(self):
-        self.client.create("wide", partitions=2)
-        with self.assertRaisesRegex(Refused, "partitions=True"):
-            self.client.reserve("q", topic="wide")
 
 
 class Tasks(WithTasks, Threads):

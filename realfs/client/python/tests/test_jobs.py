@@ -30,7 +30,8 @@ class Blocking(Case):
         hour = {message.offset: message.time_ms + 3_600_001 for message in client.read(0)}
         due_at = {0: LATER_MS, 1: hour[1], 3: hour[3], 4: LATER_MS, 5: hour[5]}
         self.assertEqual(client.scheduled("q"), [Waiting(offset, at_ms, False) for offset, at_ms in due_at.items()])
-        self.assertEqual([waiting.offset for waiting in client.scheduled("q", first=2, max=2)], [3, 4])
+        page = client.scheduled("q", max=2, after=client.scheduled("q", max=2)[-1])
+        self.assertEqual([waiting.offset for waiting in page], [3, 4])
         self.assertEqual((client.cancel("q", 0, 1, 2), client.cancel("q")), (2, 0))
         self.assertEqual([(queue["scheduled"], queue["blocked"]) for queue in client.queues()], [("3", "0")])
 
@@ -48,7 +49,7 @@ class Blocking(Case):
             client.publish("x", **when)
         self.assertEqual([line.split()[3].decode() for line in sent], ["delay=1", "delay=2007", "delay=0", f"at={LATER_MS + 1}"])
         client.abort("q", 0)
-        self.assertEqual(sent[-1], b"ABORT @default q 0 0\n", "an older broker refuses reason=")
+        self.assertEqual(sent[-1], b"ABORT @default q 0 0\n")
 
     def test_a_text_id_is_stored_once(self):
         self.start()
@@ -105,9 +106,11 @@ class Blocking(Case):
         self.assertEqual(len(client.failed("*")), 4, "a name is no wildcard")
         [letter] = client.failed("q", text="error 1")
         self.assertEqual((letter.value, dict(letter.headers)["dead-error"]), (b"b", b"error 1"))
-        self.assertEqual(client.failed("q", key="key b"), client.failed("q", first=letter.offset, max=1))
-        self.assertEqual((client.retry("q", offsets=[]), client.discard("q", offsets=[])), (0, 0))
-        self.assertEqual(client.retry("q", offsets=[letter.offset]), 1)
+        self.assertEqual(client.failed("q", key="key b"), [letter])
+        first, second = client.failed("q", max=2)
+        self.assertEqual(client.failed("q", max=1, after=first), [second])
+        self.assertEqual((client.retry("q", jobs=[]), client.discard("q", jobs=[])), (0, 0))
+        self.assertEqual(client.retry("q", jobs=[letter]), 1)
         self.assertEqual((take(client).value, client.reserve("*")), (b"b", []))
         self.assertEqual((client.discard("q", key="key a"), client.retry("q"), client.discard(None)), (1, 2, 4))
         self.assertEqual(client.failed(None), [])
@@ -131,7 +134,7 @@ class Blocking(Case):
             (ValueError, "pass id= to publish_batch", lambda: client.publish_batch(own)),
             (ValueError, "has a producer", lambda: list(client.publish_all(own, producer=7))),
             (TypeError, "reason must be a str", lambda: client.abort("q", 0, reason=KeyError())),
-            (TypeError, "offsets must be a list", lambda: client.discard("q", offsets="12")),
+            (TypeError, "jobs must be a list", lambda: client.discard("q", jobs="0:12")),
             (TypeError, "queue must be a str", lambda: client.cancel(None, 0)),
             (Refused, "'colour' is no setting", lambda: client.create_queue("q", colour="red")),
         ):

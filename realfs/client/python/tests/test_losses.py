@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from plimsoll import AsyncClient, ConnectionLost, Level
 
-from .support import PATIENCE, Case, WithAsyncio
+from .support import ENABLED, PATIENCE, Case, WithAsyncio
 
 
 class Force(Case, unittest.IsolatedAsyncioTestCase):
@@ -70,7 +70,7 @@ class Backoff(Case):
             for _ in range(5):
                 proxy.accept()[0].close()
             with proxy.accept()[0] as server, server.makefile("rb") as lines:
-                for reply in (b"ENABLED duplicates\n", b"OK 7 DURABLE\n"):
+                for reply in (ENABLED, b"OK 7 DURABLE\n"):
                     lines.readline()
                     server.sendall(reply)
                 self.assertEqual(result.result().offset, 7)

@@ -39,7 +39,7 @@ class Blocking(Case):
         client.publish("job", topic="t")
         client.reject("q", client.reserve("q", topic="t")[0].offset, topic="t")
         for settle in (client.discard, client.retry):
-            for argument in ("id", "key", "text", "jobs", "offsets"):
+            for argument in ("id", "key", "text", "jobs"):
                 with self.assertRaisesRegex(TypeError, f"{argument} is None"):
                     settle("q", topic="t", **{argument: None})
         with self.assertRaisesRegex(Refused, "empty"):

@@ -3,8 +3,9 @@
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
 
-from plimsoll import Client, ConnectionLost, Gap, Level, Position, Publication, Refused, Transaction
+from plimsoll import Client, ConnectionLost, Gap, Position, Publication, Refused, Transaction
 
 from .support import PATIENCE, Case, WithAsyncio, wait_until
 
@@ -51,7 +52,7 @@ class Blocking(Case):
 
     def topic(self, partitions=3, **options):
         self.start()
-        client = self.connect(partitions=True, **options)
+        client = self.connect(**options)
         client.create("t", partitions=partitions)
         return client
 
@@ -63,15 +64,53 @@ class Blocking(Case):
         wait_until(lambda: not client.pending("q", topic="t"))
         return published
 
-    def test_a_client_that_has_not_asked_keeps_its_refusals(self):
-        self.topic().create_queue("q", topic="t")
-        client = self.connect()
-        published = client.publish("x", topic="t")
-        for call in (client.fetch, client.reserve, client.claim, client.scheduled):
-            self.assertRaisesRegex(Refused, "BAD_NAME", call, "q", topic="t")
-        self.assertRaisesRegex(Refused, "BAD_NAME", client.cancel, "q", published, topic="t")
-        self.assertRaisesRegex(ValueError, "partitions=True", lambda: published.position)
-        self.assertRaisesRegex(Refused, "partitions=True", client.cancel, "q", Position(1, 0), topic="t")
+    def test_a_topic_that_grows_is_still_consumed_and_its_new_dead_letters_are_listed(self):
+        client = self.topic(1)
+        client.create_queue("q", topic="t", max_deliveries=1)
+        published = []
+        for count in (1, 3):
+            client.alter("t", partitions=count)
+            new = self.fail_all(client)
+            published += new
+            self.assertCountEqual(positions(drain(client.fetch, "g")), positions(new))
+            self.assertCountEqual(positions(client.failed("q", topic="t")), positions(published))
+            letters = drain(client.fetch, "audit", "t.dead")
+            self.assertCountEqual([letter.failed_job for letter in letters], positions(new))
+            for letter in letters:
+                client.ack("audit", letter, topic="t.dead")
+        self.assertEqual({each.partition for each in published}, {0, 1, 2})
+        self.assertEqual([group["lag"] for group in client.groups("t.dead")], ["0"] * 4)
+        self.assertEqual(client.retry("q", topic="t", jobs=client.failed("q", topic="t")), len(published))
+
+    def test_a_bare_offset_needs_a_single_partition(self):
+        client = self.topic()
+        client.publish_batch(["a", "b", "c"], topic="t#2")
+        self.assertRaisesRegex(Refused, "BAD_NAME", client.seek, "g", 1, topic="t")
+        self.assertRaisesRegex(Refused, "BAD_NAME", client.purge, "t", 1)
+        self.assertEqual(client.seek("g", 2, topic="t#2"), [Position(2, 2)])
+        self.assertEqual(client.purge("t#2", 1), [Position(2, 1)])
+        [job] = client.reserve("q", topic="t#2")[-1:]
+        for listing in (client.pending, client.due):
+            wait_until(lambda listing=listing: [each.partition for each in listing("q", topic="t#2")] == [2])
+        client.confirm("q", job.offset, topic="t#2")
+        self.assertEqual(positions(client.done("q", topic="t#2")), [Position(2, 1)])
+
+    def test_results_and_ids_name_jobs_also_with_the_name_of_one_partition(self):
+        client = self.topic()
+        client.create_queue("q", topic="t")
+        first, second, _ = (client.publish("x", topic="t#2", id=(7, number), delay=3600) for number in range(3))
+        self.assertEqual(positions(client.job(first, topic="t#2")), [Position(2, 0)])
+        self.assertEqual([client.cancel("q", first, topic="t#2"), client.cancel("q", topic="t#2", id=(7, 2))], [1, 1])
+        self.assertTrue(client.promote("q", second, topic="t#2"))
+        client.reject("q", client.reserve("q", topic="t#2", wait_ms=PATIENCE * 1000)[0], topic="t#2")
+        wait_until(lambda: positions(client.failed("q", topic="t#2")) == [second.position])
+        self.assertEqual(client.discard("q", topic="t#2", id=(7, 1)), 1)
+
+    def test_a_removed_argument_is_refused(self):
+        client = self.topic()
+        self.assertRaisesRegex(TypeError, "partitions", Client, partitions=True)
+        self.assertRaisesRegex(TypeError, "offsets", client.discard, "q", topic="t", offsets=[0])
+        self.assertRaisesRegex(TypeError, "first", client.failed, "q", topic="t", first=1)
 
     def test_every_way_to_publish_goes_by_key_and_tells_its_position(self):
         client, transaction = self.topic(), Transaction()
@@ -137,7 +176,7 @@ class Blocking(Case):
         self.assertEqual(positions(pages(client.pending)), sorted(positions(published)))
         self.assertRaisesRegex(Refused, "BAD_NAME", client.confirm, "q", jobs[0].offset, topic="t")
         client.confirm("q", *jobs[:8], topic="t")
-        self.assertEqual(client.confirm_at("q", *positions(jobs[8:16]), level="durable", topic="t"), Level.DURABLE)
+        client.confirm("q", *positions(jobs[8:16]), level="durable", topic="t")
         self.assertEqual(sum(client.commit(Transaction().confirm("q", *jobs[16:], topic="t")).results), 8)
         self.assertEqual(client.pending("q", topic="t"), [])
 
@@ -148,7 +187,6 @@ class Blocking(Case):
         client.alter("t", partitions=3)
         jobs += fill(client, delay=3600)
         wait_until(lambda: positions(pages(client.scheduled)) == sorted(positions(jobs)))
-        self.assertRaisesRegex(ValueError, "after=", client.scheduled, "q", topic="t", first=1)
         self.assertEqual(client.cancel("q", *jobs[::2], topic="t"), len(KEYS))
         self.assertEqual(positions(pages(client.scheduled)), sorted(positions(jobs[1::2])))
 
@@ -174,7 +212,6 @@ class Blocking(Case):
         client.confirm("audit", *letters, topic="t.dead")
         self.assertEqual(client.pending("audit", topic="t.dead"), [])
 
-        self.assertRaisesRegex(ValueError, "jobs=", client.discard, "q", topic="t", offsets=[0])
         self.assertRaisesRegex(TypeError, "Position", client.discard, "q", topic="t", jobs=[0])
         self.assertEqual(client.discard("q", topic="t", jobs=[]), 0)
         self.assertEqual(client.discard("q", topic="t", jobs=[jobs[0], jobs[-1].position]), 2)
@@ -195,25 +232,18 @@ class Blocking(Case):
         client = self.topic()
         published = fill(client)
         ends = [Position(index, sum(each.partition == index for each in published)) for index in range(3)]
-        self.assertEqual(client.find_time_all(int(time.time() + 3600) * 1000, topic="t"), ends)
-        self.assertEqual(client.find_time_all(0, topic="t#2"), [Position(2, 0)])
-        self.assertRaisesRegex(Refused, "find_time_all", client.find_time, 0, topic="t")
-        self.assertEqual(client.seek_all("g", "end", topic="t"), ends)
-        self.assertEqual((client.seek("g", Position(2, 1), topic="t"), client.purge("t", Position(1, 2))), (1, 2))
-        self.assertEqual(client.purge_all("t"), ends)
+        self.assertEqual(client.find_time(int(time.time() + 3600) * 1000, topic="t"), ends)
+        self.assertEqual(client.find_time(0, topic="t#2"), [Position(2, 0)])
+        self.assertEqual(client.seek("g", datetime(2000, 1, 1, tzinfo=UTC), topic="t"), client.find_time(0, topic="t"))
+        self.assertEqual(client.seek("g", "end", topic="t"), ends)
+        self.assertEqual(client.seek("g", Position(2, 1), topic="t"), [Position(2, 1)])
+        self.assertEqual(client.purge("t", Position(1, 2)), [Position(1, 2)])
+        self.assertEqual(client.purge("t", "end"), ends)
         [gap] = drain(client.fetch, "g")
         self.assertEqual(gap, Gap(1, ends[2].offset, partition=2))
         self.assertEqual(client.ack("g", gap, topic="t"), ends[2].offset)
-        self.assertRaises(TypeError, client.purge_all, None)
-
-    def test_an_older_broker_gets_bare_offsets(self):
-        settings = "SETTING partitions 2 topic\nEND 1"
-        sent = self.script("MSGX 5 1 time=1\nx\nEND 1", "ACKED 6", "ERR BAD_REQUEST no verb", settings)
-        client = self.connect(partitions=True)
-        [message] = client.fetch("g")
-        self.assertRaisesRegex(Refused, "upgrade the broker", client.ack, "g", Position(1, 5))
-        self.assertEqual((message.partition, client.ack("g", message), sent[-1]), (None, 6, b"ACK @default g 5\n"))
-        self.assertEqual(client.partitions("t"), ["t#0", "t#1"])
+        for arguments in (["t"], ["t", None], ["t", "all"], [None, "end"]):
+            self.assertRaises(TypeError, client.purge, *arguments)
 
 
 class Positions(unittest.TestCase):
@@ -222,7 +252,6 @@ class Positions(unittest.TestCase):
         for text in ("17", "2:", ":17", "2:17:1", "-1:0", "2:17 any", "²:1", f"0:{2**64}"):
             self.assertRaises(ValueError, Position.parse, text)
         self.assertRaises(TypeError, Position, 0, "1 any")
-        self.assertRaisesRegex(TypeError, "True or False", Client, partitions=4)
 
 
 class Asynchronous(WithAsyncio, Blocking):

@@ -17,7 +17,6 @@ from plimsoll import (
     Level,
     LevelNotReached,
     Publication,
-    Published,
     Refused,
     Transaction,
     Unpublished,
@@ -83,26 +82,33 @@ class Blocking(Case):
         self.assertEqual([client.publish_batch(["a", "b"], id=(1, 1)).duplicate for _ in range(2)], [False, True])
         self.assertIn("duplicate=True", repr(client.publish("x", id=(17, 0))))
 
-    def test_an_older_broker_leaves_duplicates_unknown(self):
-        self.script("OK 0 DURABLE", "OK 1 DURABLE", enable=b"ERR BAD_REQUEST unknown\n")
-        client = self.connect()
-        self.assertEqual([client.publish("a", id=(1, 1)).duplicate, client.publish("b").duplicate], [None, False])
-
     def test_a_request_without_a_level_asks_for_the_default(self):
         requests, client = self.script("OK 0 REPLICATED", "FORCED REPLICATED"), self.connect()
         self.assertEqual([client.publish("a").level, client.force()], [Level.REPLICATED] * 2)
         self.assertEqual(requests, [b"PUBN DEFAULT 1\na\n", b"FORCE DEFAULT\n"])
 
-    def test_a_lower_level_raises(self):
-        self.script("OK 0 DURABLE", "OK 1 DURABLE", "ACKED 1 DURABLE", "CONFIRMED 1 DURABLE", "FORCED DURABLE")
+    def test_a_level_that_the_broker_cannot_reach_is_refused(self):
+        self.start()
         client, level = self.connect(), Level.REPLICATED
-        with self.assertRaises(LevelNotReached) as raised:
-            client.publish("a", level=level)
-        self.assertEqual(raised.exception.result, Published(0, Level.DURABLE))
-        self.assertRaises(LevelNotReached, lambda: list(client.publish_all(["a"], level=level)))
-        self.assertRaises(LevelNotReached, client.ack_at, "g", 0, level)
-        self.assertRaises(LevelNotReached, client.confirm_at, "q", 0, level=level)
-        self.assertRaises(LevelNotReached, client.force, level)
+        client.publish("a")
+        [message], [job] = client.fetch("g"), client.reserve("q")
+        for call in (
+            lambda: client.publish("b", level=level),
+            lambda: client.commit(Transaction().publish("b"), level=level),
+            lambda: client.ack("g", message, level=level),
+            lambda: client.confirm("q", job, level=level),
+            lambda: client.force(level),
+        ):
+            self.assertRaisesRegex(Refused, "NO_COPIES", call)
+        self.assertEqual([outcome.code for outcome in client.publish_all(["b"], level=level)], ["NO_COPIES"])
+        self.assertEqual(client.ack("g", message, level=Level.DURABLE), 1)
+
+    def test_what_the_guide_of_0_7_0_shows_about_levels_still_runs(self):
+        self.start()
+        client = self.connect(strict_level=True)
+        self.assertIs(client.publish("a").degraded, False)
+        self.assertIs(client.commit(Transaction().publish("b")).degraded, False)
+        self.assertTrue(issubclass(LevelNotReached, Exception))
 
     def test_fields_are_decoded(self):
         draw = random.Random(1)
@@ -215,17 +221,17 @@ class PublishAll(Case):
 
 
 class Errors(Case):
-    def test_the_cause_is_a_field_and_only_an_older_broker_is_understood_by_its_words(self):
+    def test_the_cause_is_a_field(self):
         for reply, cause in [
             ("HALTED;cause=fenced in other words", "fenced"),
             ("HALTED;cause=other fenced: not really", None),
-            ("HALTED fenced: another broker has taken over", "fenced"),
+            ("HALTED fenced: without the field", None),
         ]:
             self.script(f"ERR {reply}")
             with self.assertRaises(Refused) as raised:
                 self.connect().ping()
             refused = raised.exception
-            self.assertEqual((refused.code, refused.cause, refused.is_fenced), ("HALTED", cause, cause is not None))
+            self.assertEqual((refused.code, refused.cause), ("HALTED", cause))
             self.assertEqual(str(refused), f"HALTED {reply.partition(' ')[2]}")
 
     def test_the_broker_names_the_refused_part(self):
@@ -235,6 +241,6 @@ class Errors(Case):
         self.assertEqual((raised.exception.code, raised.exception.part_index), ("NO_TOPIC", 1))
 
     def test_they_survive_a_process_pool(self):
-        for error in (Refused("EMPTY", "no value"), Diverged("a:1", 2), LevelNotReached("low", Level.DURABLE), ConnectionLost("cut")):
+        for error in (Refused("EMPTY", "no value"), Diverged("a:1", 2), ConnectionLost("cut")):
             copy = pickle.loads(pickle.dumps(error))
             self.assertEqual((type(copy), str(copy), vars(copy)), (type(error), str(error), vars(error)))

@@ -39,7 +39,7 @@ class Blocking(Case):
 
     def test_every_way_to_publish_takes_a_priority(self):
         self.start()
-        client = self.connect(partitions=True)
+        client = self.connect()
         client.create("t", priorities=5)
         client.publish("a", topic="t")
         client.publish("b", topic="t", priority=1)

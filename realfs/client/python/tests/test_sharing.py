@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from plimsoll import AsyncClient, ConnectionLost, Level, Refused, Unpublished
 
-from .support import PATIENCE, Case, values, wait_until
+from .support import ENABLED, PATIENCE, Case, values, wait_until
 
 LONG_MS = 600_000
 
@@ -45,7 +45,7 @@ class Threads(Case):
             results = self.pool.map(self.connect().publish, "01234567")
             with listener.accept()[0] as server, server.makefile("rb") as lines:
                 lines.readline()
-                server.sendall(b"ENABLED duplicates\n")
+                server.sendall(ENABLED)
                 payloads = [lines.readline() for _ in range(16)][1::2]
                 server.sendall(b"".join(b"OK %d DURABLE\n" % int(payload) for payload in payloads))
                 self.assertEqual([result.offset for result in results], list(range(8)))

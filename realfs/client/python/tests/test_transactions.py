@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from plimsoll import Committed, ConnectionLost, Level, LevelNotReached, Refused, Transaction
+from plimsoll import Committed, ConnectionLost, Level, Refused, Transaction
 
 from .support import Case, WithAsyncio, values
-
-KNOWS = b"ENABLED duplicates transactions\n"
 
 
 class Blocking(Case):
@@ -16,7 +14,7 @@ class Blocking(Case):
         client.publish_batch(["a", "b"], topic="jobs")
         client.reserve("work", topic="jobs", max=2)
         done = Transaction().publish("x\ny", key="k", headers={"h": "1"}).confirm("work", 0, 1, topic="jobs").publish("z")
-        self.assertEqual(client.commit(done), Committed(Level.DURABLE, (0, 2, 1)))
+        self.assertEqual(client.commit(done), Committed(Level.DURABLE, (0, 2, 1), partitions=(0, 0, 0)))
         self.assertRaisesRegex(Refused, r"NOT_RESERVED part 2 \(CONFIRM @jobs\)", client.commit, done)
         self.assertEqual(values(client), ["x\ny", "z"])
         # Nothing is left unsettled, so the loss of the connection concerns nobody.
@@ -61,18 +59,9 @@ class Blocking(Case):
         self.assertRaises(TypeError, named.commit, ["a"])
         self.assertRaisesRegex(Refused, "EMPTY", named.commit, Transaction())
 
-    def test_an_older_broker_gets_no_part(self) -> None:
-        for enable in (b"ENABLED duplicates\n", b"ERR BAD_REQUEST 'ENABLE' is not a verb\n"):
-            requests = self.script("PONG", enable=enable)
-            client = self.connect()
-            for transaction in (Transaction().publish("x"), Transaction(id=(7, 1)).publish("x").confirm("work", 0)):
-                self.assertRaisesRegex(Refused, "has no transactions", client.commit, transaction)
-            client.ping()
-            self.assertEqual(requests, [b"PING\n"])
-
     def test_only_a_transaction_with_an_id_is_repeated(self) -> None:
         for settles in (False, True):
-            requests = self.script(None, None, "COMMITTED DURABLE duplicate=yes", None, "ERR NOT_RESERVED part 2", enable=KNOWS)
+            requests = self.script(None, None, "COMMITTED DURABLE duplicate=yes", None, "ERR NOT_RESERVED part 2")
             client = self.connect()
             plain, with_id = Transaction().publish("x"), Transaction(id=(7, 1)).publish("x")
             if settles:
@@ -84,12 +73,9 @@ class Blocking(Case):
             self.assertRaises(ConnectionLost, client.commit, with_id)
             self.assertEqual(requests[2:], requests[1:2] * 3)
 
-    def test_a_lower_level_is_told(self) -> None:
-        self.script("COMMITTED DURABLE 5 later=x", enable=KNOWS)
-        transaction = Transaction().publish("x")
-        with self.assertRaises(LevelNotReached) as raised:
-            self.connect().commit(transaction, level=Level.REPLICATED)
-        self.assertEqual(raised.exception.result.results, (5,))
+    def test_an_unknown_field_of_the_reply_is_ignored(self) -> None:
+        self.script("COMMITTED DURABLE 5 later=x")
+        self.assertEqual(self.connect().commit(Transaction().publish("x")).results, (5,))
 
 
 class Asynchronous(WithAsyncio, Blocking):

@@ -214,7 +214,8 @@ class Threads(WorkerCase):
         sent = self.script("OPENED 0 old", settings, job, "ERR DISK_FULL full", "EXTENDED 5", "CONFIRMED 1")
         self.work(lambda job: self.worker.stop(), self.connect(), topic="default").result(PATIENCE)
         self.assertEqual(self.logged, ["queue q of topic default: jobs 0 to 4 were removed before they were done"])
-        self.assertEqual(sent[3:], [b"CONFIRM @default q 5\n", b"EXTEND @default q 5 600000\n", b"CONFIRM @default q 5\n"])
+        confirm = b"CONFIRM @default q 0:5\n"
+        self.assertEqual(sent[3:], [confirm, b"EXTEND @default q 0:5 600000\n", confirm])
 
     def test_a_misspelt_queue_is_logged_or_refused(self):
         self.client.publish_batch(["x", "y"])
@@ -225,7 +226,7 @@ class Threads(WorkerCase):
         self.wait_for_log("queue q of topic default is new, beside ['queue']; jobs to deliver: 2;")
 
     def test_the_topic_grows_under_a_running_job(self):
-        client = self.connect(partitions=True)
+        client = self.connect()
         client.create("t")
         client.publish("x", topic="t")
         self.work(self.hold, topic="t")
@@ -250,10 +251,10 @@ class Threads(WorkerCase):
         self.client.create_queue("q", topic="t#2")
         self.work(self.hold, topic="t", create_queue=False)
         self.wait_for_log("extend_queue")
-        self.assertEqual(len(self.connect(partitions=True).queues("t")), 1)
+        self.assertEqual(len(self.connect().queues("t")), 1)
 
     def test_a_missing_partition_does_not_stop_the_others(self):
-        client = self.connect(partitions=True)
+        client = self.connect()
         client.create("t", partitions=3)
         client.create_queue("q", topic="t")
         self.broker.kill()

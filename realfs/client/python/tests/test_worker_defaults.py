@@ -115,7 +115,7 @@ class Ids(Case):
     def test_an_id_names_a_job_and_lists_show_it(self):
         self.start()
         for topic, count in (("one", 1), ("three", 3)):
-            client = self.connect(partitions=count > 1)
+            client = self.connect()
             client.create(topic, partitions=count, dedup_texts=1)
             client.create_queue("q", topic=topic)
             # The broker keeps no text of the last two.

@@ -42,7 +42,7 @@ class CutsFirstCommit(socketserver.BaseRequestHandler):
 class Threads(WorkerCase):
     def setUp(self):
         super().setUp()
-        self.client = self.connect(partitions=True)
+        self.client = self.connect()
         self.client.create("out")
 
     def run_worker(self, worker):
