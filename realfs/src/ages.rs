@@ -2,7 +2,7 @@
 //! messages for that. So whoever shows it reads them: the web page with `/metrics`, and `plimsoll top`.
 
 use crate::{clock, letters};
-use plimsoll_client::{Client, Delivered, Error, Measured, Message};
+use plimsoll_client::{Client, Delivered, Error, Measured, Message, Position};
 use plimsoll_core::format::{job, layout};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -112,7 +112,7 @@ fn awaits_nothing(of: &Measured) -> bool {
 
 /// The first message of a work queue that is due and not confirmed.
 fn first_due(client: &mut Client, queue: &Measured) -> Result<Option<u64>, Error> {
-    let (topic, name) = (value(queue, "topic"), value(queue, "queue").unwrap_or_default());
+    let (topic, name) = (value(queue, "topic").unwrap_or_default(), value(queue, "queue").unwrap_or_default());
     let first = client.pending(topic, name, 0, 1).and_then(|pending| {
         // Otherwise the broker would go through all scheduled messages for nothing.
         let has_due = ["ready_messages", "blocked_messages"].iter().any(|count| number(queue, count) > Some(0));
@@ -133,7 +133,7 @@ fn times(message: &Message<'_>) -> Option<Times> {
 
 /// When the first message from `offset` on was accepted. `None` if it can't be read.
 fn time_of(client: &mut Client, topic: &str, offset: u64) -> Result<Option<Times>, Error> {
-    match client.read(Some(topic), offset, 1, true) {
+    match client.read(topic, Position::bare(offset), 1, 0, true) {
         Ok(batch) => Ok(batch.iter().find_map(|delivered| match delivered {
             Delivered::Message(message) => times(&message),
             Delivered::Gap { .. } => None,
@@ -141,7 +141,7 @@ fn time_of(client: &mut Client, topic: &str, offset: u64) -> Result<Option<Times
         // The topic was deleted meanwhile, or the message is damaged.
         Err(Error::Broker(_)) => Ok(None),
         // After a failover the client reads on only when it has gone back.
-        Err(Error::Diverged { resume, .. }) => time_of(client, topic, resume).map(|_| None),
+        Err(Error::Diverged { resume, .. }) => time_of(client, topic, resume.offset).map(|_| None),
         Err(error) => Err(error),
     }
 }

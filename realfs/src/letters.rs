@@ -5,6 +5,7 @@ mod source;
 
 pub(crate) use source::Source;
 
+use crate::single_log;
 use earlier::Earlier;
 use plimsoll_client::wire::parse_number;
 use plimsoll_client::{BrokerError, Client, Code, Error, Failed, Message, Position};
@@ -125,7 +126,7 @@ pub(crate) fn redrive<E: From<Error>>(
     mut report: impl FnMut(&Letter, Result<u64, &BrokerError>) -> Result<(), E>,
 ) -> Result<(), E> {
     settle(client, topic, wanted, tally, |client, source, letters, tally| {
-        let results = client.redrive(Some(&source.name), &offsets(letters)).inspect_err(|error| {
+        let results = client.redrive(&source.name, &offsets(letters)).inspect_err(|error| {
             // The broker can fail between publishing the letters and marking them.
             if error.is_indeterminate()
                 || [Code::Stopping, Code::Halted, Code::DiskFull, Code::NotReplicated]
@@ -156,7 +157,8 @@ pub(crate) fn redrive<E: From<Error>>(
 /// Marks the letters that are wanted as dealt with, without publishing them.
 pub(crate) fn discard(client: &mut Client, topic: &str, wanted: &LetterFilter, tally: &mut Tally) -> Result<(), Error> {
     settle(client, topic, wanted, tally, |client, source, letters, tally| {
-        tally.done += client.discard_in_own_log(Some(&source.name), &Failed::default(), &offsets(letters))?;
+        tally.done +=
+            client.discard(&source.name, &Failed::default(), Some(&single_log::positions(&offsets(letters))))?;
         Ok(())
     })
 }
@@ -174,11 +176,11 @@ fn settle<E: From<Error>>(
     let mut selections = Vec::new();
     for source in &sources {
         let log = source.dead_log();
-        let end = match client.status(Some(&log)) {
+        let end = match client.status(&log) {
             Err(error) if error.is(Code::NoTopic) => continue,
             status => status?.next,
         };
-        let queue = client.queues(Some(&log))?.into_iter().find(|queue| queue.group == GROUP);
+        let queue = client.queues(&log)?.into_iter().find(|queue| queue.group == GROUP);
         selections.push((Selection::new(source, wanted, end), queue.map(|queue| queue.paused)));
     }
     // A log gets that queue with its first settled letter, so a pause of the topic has missed those without one.

@@ -19,4 +19,5 @@ mod queue_settings;
 mod replay;
 mod schedule_json;
 pub mod server;
+mod single_log;
 mod text;

@@ -344,7 +344,7 @@ fn a_bench_gives_each_topic_its_share() {
     let mut client = plimsoll_client::Client::connect(&broker.address, Default::default()).unwrap();
     for topic in ["bench-0", "bench-1", "bench-2"] {
         // One message comes before the first round, and one ends each of the four.
-        assert_eq!(client.status(Some(topic)).unwrap().next, 1 + 4 * (10 + 1), "{topic}");
+        assert_eq!(client.status(topic).unwrap().next, 1 + 4 * (10 + 1), "{topic}");
     }
 }
 

@@ -50,7 +50,7 @@ fn acknowledged_then_lost(run: &Run, name: &str, rule: &str) -> String {
     }
 
     let broker = run.broker(&forced, &[]);
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     let sent = (0..).zip(events[..acknowledged].iter().map(|event| event.as_bytes()));
     let (missing, different) = compare(&log, sent);
     assert_eq!(different, 0);
@@ -76,7 +76,7 @@ pub(crate) fn length_only_and_zeros(run: &Run) -> String {
     let broker = run.broker(&data, &[]);
     let recovery = broker.wait_for_line("RECOVERY ");
     assert!(recovery.contains(" status=TRUNCATED_TAIL records=10 durable=10 truncatedBytes=16 "), "{recovery}");
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     assert!(log.iter().zip(&events).all(|(found, sent)| found == sent.as_bytes()));
     assert!(broker.stop().success());
     format!(

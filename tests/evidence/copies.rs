@@ -54,7 +54,7 @@ fn wait_for(answered: &AtomicU64, number: u64) {
 
 /// Counts what is missing or different, and stops the broker.
 fn found(run: &Run, broker: Broker, acknowledged: &BTreeMap<u64, &str>) -> String {
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     let (missing, different) = compare(&log, bytes(acknowledged));
     run.note(format!("acknowledged={} stored={}", acknowledged.len(), log.len()));
     assert!(broker.stop().success());
@@ -222,7 +222,7 @@ fn superseded_after_a_publish(run: &Run, dir: &Path) -> Option<String> {
     assert!(exported.lines().count() == 1 && exported.contains("only here"), "{exported}");
     let refused = run.output(serve(injecting_binary(), &old, &["--copy", &store]), "serve");
     assert!(String::from_utf8_lossy(&refused.stdout).contains("another broker has taken over"), "{refused:?}");
-    let kept = second.read_all(None) == [b"both"];
+    let kept = second.read_all("default") == [b"both"];
     assert!(kept && second.stop().success());
     Some(format!(
         "{reply}; `{only_here}`, HALTED, exit {code}; the export has exactly that message; another start of the first broker is refused with code {}",

@@ -179,7 +179,7 @@ fn publish_until_lost(run: &Run, broker: &Broker, events: &[String]) {
 }
 
 fn assert_log(broker: &Broker, expected: &[String]) {
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     assert_eq!(log.len(), expected.len());
     assert!(log.iter().zip(expected).all(|(found, sent)| found == sent.as_bytes()));
 }

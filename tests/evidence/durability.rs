@@ -1,7 +1,7 @@
 //! What is left after a crash of the process, and how many forces durability takes.
 
 use crate::rig::{Run, compare, events};
-use plimsoll_client::{Client, Code, Level, Options, Outcome, Publication};
+use plimsoll_client::{Client, Code, Level, Options, Publication};
 use plimsoll_tests::broker::Broker;
 use plimsoll_tests::kills;
 use std::collections::BTreeMap;
@@ -47,7 +47,7 @@ fn four_producers(run: &Run, args: &[&str]) -> (String, u64) {
     });
     let elapsed = begun.elapsed();
     let mut client = Client::connect(broker.address(), Options::default()).expect("it is ready");
-    let status = client.status(None).expect("a status");
+    let status = client.status("default").expect("a status");
     run.note(format!(
         "forces={} forceMeanUs={} elapsedMs={}",
         status.forces,
@@ -58,7 +58,7 @@ fn four_producers(run: &Run, args: &[&str]) -> (String, u64) {
     drop(broker);
 
     let broker = run.broker(&data, args);
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     let (missing, different) = compare(&log, bytes(&acknowledged));
     assert!(broker.stop().success());
     let identical = acknowledged.len() - missing - different;
@@ -66,10 +66,11 @@ fn four_producers(run: &Run, args: &[&str]) -> (String, u64) {
 }
 
 fn publish(client: &mut Client, event: &str) -> u64 {
-    match client.publish(None, Level::Durable, &Publication::new(event.as_bytes())).expect("a plain message") {
-        Outcome::Stored { offset, level: Level::Durable } => offset,
-        other => panic!("{other:?}"),
-    }
+    client
+        .publish("default", Level::Durable, &Publication::new(event.as_bytes()))
+        .expect("it is stored")
+        .position
+        .offset
 }
 
 pub(crate) fn bytes<'a>(acknowledged: &'a BTreeMap<u64, &str>) -> impl Iterator<Item = (u64, &'a [u8])> {
@@ -110,7 +111,7 @@ fn killed_in_the_middle(run: &Run, level: Level) -> String {
     let broker = run.broker(&data, &[]);
     let recovery = broker.wait_for_line("RECOVERY ");
     assert!(recovery.contains(" status=OK ") || recovery.contains(" status=TRUNCATED_TAIL "), "{recovery}");
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     let (missing, different) = compare(&log, bytes(&acknowledged));
     run.note(format!("acknowledged={} stored={}", acknowledged.len(), log.len()));
     assert!(broker.stop().success());
@@ -131,20 +132,19 @@ pub(crate) fn publish_until_killed<'a>(
     loop {
         while client.in_flight() < IN_FLIGHT {
             let event = sent.next().expect("a cycle").as_bytes();
-            if client.publish_nowait(None, level, &Publication::new(event)).is_err() {
+            if client.publish_nowait("default", level, &Publication::new(event)).is_err() {
                 return acknowledged;
             }
         }
         let event = replies.next().expect("a cycle");
         match client.recv_reply().expect("something is in flight") {
-            Outcome::Stored { offset, level: reached } => {
-                assert_eq!(reached, level);
-                acknowledged.push((offset, event.as_str()));
+            Ok(receipt) => {
+                assert_eq!(receipt.level, level);
+                acknowledged.push((receipt.position.offset, event.as_str()));
                 answered.fetch_add(1, Ordering::Relaxed);
             }
-            Outcome::Unknown => return acknowledged,
-            Outcome::Refused(error) if error.known() == Some(Code::Halted) => return acknowledged,
-            Outcome::Refused(error) => panic!("{error}"),
+            Err(error) if error.is_indeterminate() || error.is(Code::Halted) => return acknowledged,
+            Err(error) => panic!("{error}"),
         }
     }
 }

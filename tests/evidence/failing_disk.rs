@@ -132,7 +132,7 @@ fn fail_a_force(run: &Run, payload_bytes: usize) -> (usize, usize, usize) {
     fs::remove_file(backing.path().join("something-else")).expect("it is there");
 
     let broker = run.broker(&data, &["--ballast-bytes", "0"]);
-    let served = broker.read_all(None);
+    let served = broker.read_all("default");
     assert!(
         (last..=sent.len()).contains(&served.len())
             && served.iter().zip(&sent).all(|(found, sent)| found == sent.as_bytes())
@@ -144,7 +144,7 @@ fn fail_a_force(run: &Run, payload_bytes: usize) -> (usize, usize, usize) {
     // Now only the data on the device is left.
     let image = Image::mount(image.unmount());
     let broker = run.broker(&image.path().join("data"), &[]);
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     let (missing, different) = compare(&log, (0..).zip(served.iter().map(|value| &value[..])));
     assert!(broker.stop().success());
     drop(image);
@@ -233,7 +233,7 @@ fn halted(broker: Broker) -> String {
 /// Starts the broker again, and checks that everything acknowledged is there and that publishing works.
 fn after_restart(run: &Run, data: &Path, acknowledged: &[String]) -> String {
     let broker = run.broker(data, &[]);
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     let (missing, different) = compare(&log, (0..).zip(acknowledged.iter().map(|event| event.as_bytes())));
     run.connect(&broker).publish("DURABLE", "afterwards", log.len() as u64);
     assert!(broker.stop().success());

@@ -3,7 +3,9 @@
 //! The disk is an ext4 file system in a loop device.
 
 use crate::rig::Run;
-use plimsoll_client::{Client, Code, Delivered, Level, Options, Outcome, Publication};
+use plimsoll_client::Position;
+use plimsoll_client::SeekTo;
+use plimsoll_client::{Client, Code, Delivered, Level, Options, Publication};
 use plimsoll_tests::broker::{Broker, PATIENCE, binary};
 use plimsoll_tests::mount::{Image, room};
 use rustix::fs::FallocateFlags;
@@ -63,14 +65,12 @@ pub(crate) fn filled_by_itself(run: &Run) -> String {
     assert_eq!(run.connect(&broker).ask("CREATE @small"), "CREATED small");
     let value = [b'v'; 60_000];
     for _ in 0..15 {
-        client.store(Some("small"), Level::Durable, &Publication::new(&value)).unwrap();
+        client.publish("small", Level::Durable, &Publication::new(&value)).unwrap();
     }
-    client.alter("default", &[("flush-interval-ms", "3600000".to_owned())]).unwrap();
+    client.alter("default", &[("flush-interval-ms", "3600000")], false).unwrap();
     let mut stored = Stored::new();
-    while let Outcome::Stored { offset, level } =
-        client.publish(None, Level::Written, &Publication::new(&value)).unwrap()
-    {
-        stored.insert(offset, (level, value.to_vec()));
+    while let Ok(receipt) = client.publish("default", Level::Written, &Publication::new(&value)) {
+        stored.insert(receipt.position.offset, (receipt.level, value.to_vec()));
     }
     assert!(stored.len() > 150, "only {} messages fit", stored.len());
     for kill in 0..KILLS {
@@ -87,11 +87,11 @@ pub(crate) fn filled_by_itself(run: &Run) -> String {
         Broker::start_and_kill(&disk.data, &settings, Duration::from_millis(20 + 60 * kill));
         broker = run.broker(&disk.data, &settings);
         check(&broker, &stored, Waiting::None);
-        assert_eq!(broker.read_all(Some("small")).len(), 15);
+        assert_eq!(broker.read_all("small").len(), 15);
     }
     let mut client = connect(&broker);
     assert_eq!(run.connect(&broker).ask("DELETE @small"), "DELETED small");
-    client.purge(None, stored.len() as u64).unwrap();
+    client.purge("default", SeekTo::Position(Position::bare(stored.len() as u64))).unwrap();
     publish_until_stored(&mut client, LAST);
     assert!(broker.stop().success());
     format!("{KILLS} of {KILLS} starts are READY, with every message; after DELETE and PURGE publishing resumes")
@@ -104,12 +104,12 @@ pub(crate) fn retention(run: &Run) -> String {
     let broker = run.broker(&disk.data, &settings);
     let mut client = connect(&broker);
     // Everything is kept because this group has acknowledged nothing.
-    client.fetch(None, "readers", 1, 0, false).unwrap();
+    client.fetch("default", "readers", 1, 0, false).unwrap();
     let mut stored = Stored::new();
     let mut protected = 0;
     for how in [acknowledge_half, purge_half, let_all_be_too_old] {
         stored.extend(fill(&broker, &disk));
-        let reader = stalled_reader(&broker, client.status(None).unwrap().start);
+        let reader = stalled_reader(&broker, client.status("default").unwrap().start);
         refused(&mut client);
         protected = how(&mut client);
         for n in 0..30 {
@@ -135,34 +135,34 @@ pub(crate) fn retention(run: &Run) -> String {
 
 /// Returns the offset at which the log may begin after that.
 fn acknowledge_half(client: &mut Client) -> u64 {
-    let status = client.status(None).unwrap();
+    let status = client.status("default").unwrap();
     let end = status.start + (status.durable - status.start) / 2;
     let mut next = status.start;
     while next < end {
-        let batch = client.fetch(None, "readers", end - next, 0, false).unwrap();
+        let batch = client.fetch("default", "readers", end - next, 0, false).unwrap();
         next = batch.iter().map(delivered_end).last().expect("messages");
-        assert_eq!(client.ack(None, "readers", next - 1).unwrap(), next);
+        assert_eq!(client.ack("default", "readers", Position::bare(next - 1), Level::Default).unwrap().committed, next);
     }
     end
 }
 
 fn purge_half(client: &mut Client) -> u64 {
-    let status = client.status(None).unwrap();
+    let status = client.status("default").unwrap();
     let before = status.start + (status.durable - status.start) / 2;
-    assert_eq!(client.purge(None, before).unwrap(), before);
+    assert_eq!(client.purge("default", SeekTo::Position(Position::bare(before))).unwrap()[0].offset, before);
     before
 }
 
 /// This also closes the active segment.
 fn let_all_be_too_old(client: &mut Client) -> u64 {
-    let status = client.status(None).unwrap();
-    client.alter("default", &[("retain-ms", "1000".to_owned())]).unwrap();
+    let status = client.status("default").unwrap();
+    client.alter("default", &[("retain-ms", "1000")], false).unwrap();
     let deadline = Instant::now() + PATIENCE;
-    while client.status(None).unwrap().start < status.durable {
-        assert!(Instant::now() < deadline, "{:?}", client.status(None));
+    while client.status("default").unwrap().start < status.durable {
+        assert!(Instant::now() < deadline, "{:?}", client.status("default"));
         thread::sleep(Duration::from_millis(50));
     }
-    client.alter("default", &[("retain-ms", "default".to_owned())]).unwrap();
+    client.alter("default", &[("retain-ms", "default")], false).unwrap();
     // Messages that had an offset and waited for space are too old as well.
     status.next
 }
@@ -186,10 +186,10 @@ fn stalled_reader(broker: &Broker, first: u64) -> TcpStream {
 
 /// Checks that every acknowledged message above the start of the log is unchanged. Returns the start.
 fn check_from_start(client: &mut Client, stored: &Stored) -> u64 {
-    let status = client.status(None).unwrap();
+    let status = client.status("default").unwrap();
     let mut next = status.start;
     while next < status.durable {
-        for delivered in client.read(None, next, 10_000, false).unwrap().iter() {
+        for delivered in client.read("default", Position::bare(next), 10_000, 0, false).unwrap().iter() {
             let Delivered::Message(message) = delivered else { panic!("{delivered:?} at {next}") };
             assert_eq!(message.offset, next);
             if let Some((_, value)) = stored.get(&next) {
@@ -222,13 +222,13 @@ fn fill_and_free(run: &Run, settings: &[&str]) -> String {
     stored.insert(offset, (Level::Durable, LAST.to_vec()));
     broker.wait_for_line("DISK_FREE");
     check(&broker, &stored, Waiting::None);
-    assert_eq!(client.groups(None).unwrap()[0].committed, 20);
+    assert_eq!(client.groups("default").unwrap()[0].committed, 20);
     assert!(broker.stop().success());
 
     // Nothing acknowledged is lost, not even by the next start.
     let broker = run.broker(&disk.data, settings);
     check(&broker, &stored, Waiting::None);
-    assert_eq!(connect(&broker).groups(None).unwrap()[0].committed, 20);
+    assert_eq!(connect(&broker).groups("default").unwrap()[0].committed, 20);
     assert!(broker.stop().success());
     run.note(format!("{} messages were acknowledged", stored.len()));
     "DISK_FULL at the end; 20 of 20 ACKs are stored on the full disk; when there is room: DISK_FREE, and publishing resumes without a restart; of all acknowledged messages, before and after a restart: 0 missing, 0 different".into()
@@ -249,7 +249,7 @@ pub(crate) fn work_queue(run: &Run) -> String {
     let mut confirmed = BTreeSet::new();
     for _ in 0..ROUNDS {
         let offset = reserve_one(&mut client).expect("a message");
-        client.confirm(None, QUEUE, &[offset]).expect("the ballast gives room");
+        client.confirm("default", QUEUE, &[Position::bare(offset)], Level::Default).expect("the ballast gives room");
         assert!(confirmed.insert(offset));
     }
     refused(&mut client);
@@ -271,9 +271,9 @@ pub(crate) fn work_queue(run: &Run) -> String {
     let (aborted, expired) = (left.remove(0), left.remove(0));
     let new = reserve_one(&mut other).expect("a message");
     assert!(new > *left.last().expect("more of them"), "{new} was handed out to another");
-    client.abort(None, QUEUE, aborted, 0).unwrap();
+    client.abort("default", QUEUE, Position::bare(aborted), 0, "").unwrap();
     assert_eq!(reserve_one(&mut other), Some(aborted));
-    client.extend(None, QUEUE, expired, 200).unwrap();
+    client.extend("default", QUEUE, Position::bare(expired), 200).unwrap();
     thread::sleep(Duration::from_millis(400));
     assert_eq!(reserve_one(&mut other), Some(expired));
     for offset in [aborted, expired] {
@@ -324,7 +324,7 @@ pub(crate) fn work_queue(run: &Run) -> String {
 const QUEUE: &str = "workers";
 
 fn reserve_one(client: &mut Client) -> Option<u64> {
-    let batch = client.reserve(None, QUEUE, 1, 0, 3_600_000, false).unwrap();
+    let batch = client.reserve("default", QUEUE, 1, 0, 3_600_000, false).unwrap();
     batch.iter().find_map(|delivered| match delivered {
         Delivered::Message(message) => Some(message.offset),
         Delivered::Gap { .. } => None,
@@ -333,8 +333,8 @@ fn reserve_one(client: &mut Client) -> Option<u64> {
 
 /// Returns whether the message was confirmed. `refusal` is the only error that is allowed.
 fn confirm(client: &mut Client, offset: u64, refusal: Option<Code>) -> bool {
-    match client.confirm(None, QUEUE, &[offset]) {
-        Ok(()) => true,
+    match client.confirm("default", QUEUE, &[Position::bare(offset)], Level::Default) {
+        Ok(_) => true,
         Err(error) if refusal.is_some_and(|code| error.is(code)) => false,
         Err(error) => panic!("{offset}: {error}"),
     }
@@ -458,12 +458,12 @@ fn fill(broker: &Broker, disk: &Disk) -> Stored {
         let values: Vec<Vec<u8>> = (0..16).map(|k| format!("{}-{}", n + k, "f".repeat(size)).into_bytes()).collect();
         n += 16;
         for (k, value) in values.iter().enumerate() {
-            client.publish_nowait(None, Level::WITHOUT_COPIES[k % 3], &Publication::new(value)).unwrap();
+            client.publish_nowait("default", Level::WITHOUT_COPIES[k % 3], &Publication::new(value)).unwrap();
         }
         for value in values {
             match client.recv_reply().unwrap() {
-                Outcome::Stored { offset, level } => assert_eq!(stored.insert(offset, (level, value)), None),
-                Outcome::Refused(error) if error.known() == Some(Code::DiskFull) => refusals += 1,
+                Ok(receipt) => assert_eq!(stored.insert(receipt.position.offset, (receipt.level, value)), None),
+                Err(error) if error.is(Code::DiskFull) => refusals += 1,
                 other => panic!("{other:?}"),
             }
         }
@@ -473,18 +473,17 @@ fn fill(broker: &Broker, disk: &Disk) -> Stored {
 }
 
 fn refused(client: &mut Client) {
-    let outcome = client.publish(None, Level::Durable, &Publication::new(&[b'x'; 60_000])).unwrap();
-    assert!(matches!(&outcome, Outcome::Refused(error) if error.known() == Some(Code::DiskFull)), "{outcome:?}");
+    let outcome = client.publish("default", Level::Durable, &Publication::new(&[b'x'; 60_000]));
+    assert!(matches!(&outcome, Err(error) if error.is(Code::DiskFull)), "{outcome:?}");
 }
 
 /// Publishes until the message is stored, without a restart and on the same connection.
 fn publish_until_stored(client: &mut Client, value: &[u8]) -> u64 {
     let deadline = Instant::now() + PATIENCE;
     loop {
-        match client.publish(None, Level::Durable, &Publication::new(value)).unwrap() {
-            Outcome::Stored { offset, .. } => return offset,
-            Outcome::Refused(error) => assert_eq!(error.known(), Some(Code::DiskFull), "{error}"),
-            Outcome::Unknown => panic!("{:?}", client.loss()),
+        match client.publish("default", Level::Durable, &Publication::new(value)) {
+            Ok(receipt) => return receipt.position.offset,
+            Err(error) => assert!(error.is(Code::DiskFull), "{error}"),
         }
         assert!(Instant::now() < deadline, "there is room, and publishing does not resume");
         thread::sleep(Duration::from_millis(50));
@@ -492,14 +491,14 @@ fn publish_until_stored(client: &mut Client, value: &[u8]) -> u64 {
 }
 
 fn acknowledge_one(client: &mut Client, offset: u64) {
-    let batch = client.fetch(None, "readers", 1, 1000, false).unwrap();
+    let batch = client.fetch("default", "readers", 1, 1000, false).unwrap();
     assert!(matches!(batch.iter().next(), Some(Delivered::Message(message)) if message.offset == offset));
-    assert_eq!(client.ack(None, "readers", offset).unwrap(), offset + 1);
+    assert_eq!(client.ack("default", "readers", Position::bare(offset), Level::Default).unwrap().committed, offset + 1);
 }
 
 /// Checks that every acknowledged message is there, whatever its level: no message that has an offset is dropped.
 fn check(broker: &Broker, stored: &Stored, waiting: Waiting) {
-    let found = broker.read_all(None);
+    let found = broker.read_all("default");
     let durable = found.len() as u64;
     for (offset, (_, value)) in stored.range(..durable) {
         assert!(found[*offset as usize] == *value, "offset {offset} holds another message");

@@ -35,7 +35,7 @@ fn publish(broker: &Broker, offset: usize) -> String {
 }
 
 fn assert_has(broker: &Broker, messages: usize) {
-    assert_eq!(broker.read_all(None), Vec::from_iter((0..messages).map(|offset| offset.to_string().into_bytes())));
+    assert_eq!(broker.read_all("default"), Vec::from_iter((0..messages).map(|offset| offset.to_string().into_bytes())));
 }
 
 fn doctor(s3: &MockS3) -> Command {

@@ -1,5 +1,6 @@
 //! Runs the real binary as a child process, and talks to it.
 
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered, Options};
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::OsStr;
@@ -204,12 +205,14 @@ impl Broker {
     /// Reads every message of a topic below the durable watermark, from offset 0 on.
     ///
     /// Panics if the offsets have a gap (P2).
-    pub fn read_all(&self, topic: Option<&str>) -> Vec<Vec<u8>> {
+    pub fn read_all(&self, topic: &str) -> Vec<Vec<u8>> {
         let mut client = Client::connect(&self.address, Options::default()).expect("it is ready");
         let end = client.status(topic).expect("a status").durable;
         let mut log: Vec<Vec<u8>> = Vec::new();
         while (log.len() as u64) < end {
-            for delivered in client.read(topic, log.len() as u64, 10_000, false).expect("messages").iter() {
+            for delivered in
+                client.read(topic, Position::bare(log.len() as u64), 10_000, 0, false).expect("messages").iter()
+            {
                 let Delivered::Message(message) = delivered else { panic!("{delivered:?} behind {}", log.len()) };
                 assert_eq!(message.offset, log.len() as u64, "a hole");
                 log.push(message.value.to_vec());

@@ -6,7 +6,8 @@
 
 use crate::broker::Broker;
 use crate::draws::Draws;
-use plimsoll_client::{Client, Code, Delivered, Level, Options, Outcome, Publication};
+use plimsoll_client::{Client, Code, Delivered, Level, Options, Publication};
+use plimsoll_client::{Position, Receipt};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -102,12 +103,12 @@ impl Known {
     /// Compares everything that a broker has with what is known.
     fn check(&mut self, broker: &Broker, topic: &str, when: &str) {
         let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-        if !client.topics().unwrap().iter().any(|name| name == topic) {
+        if !client.topics().unwrap().iter().any(|log| log.name == topic) {
             assert!(self.stored.is_empty() && self.committed == 0, "{when}: topic {topic} is gone");
             return;
         }
         let text = |value| String::from_utf8(value).expect("a value that was sent");
-        let found: Vec<String> = broker.read_all(Some(topic)).into_iter().map(text).collect();
+        let found: Vec<String> = broker.read_all(topic).into_iter().map(text).collect();
         for (offset, value) in &self.stored {
             assert_eq!(found.get(*offset as usize), Some(value), "{when}: offset {offset} of {topic}");
         }
@@ -116,9 +117,9 @@ impl Known {
             assert!(self.sent.contains(value), "{when}: nobody sent {value:?}");
             assert!(once.insert(value), "{when}: {value:?} is stored twice");
         }
-        let status = client.status(Some(topic)).unwrap();
+        let status = client.status(topic).unwrap();
         assert_eq!((status.start, status.durable, status.next), (0, found.len() as u64, found.len() as u64), "{when}");
-        let groups = client.groups(Some(topic)).unwrap();
+        let groups = client.groups(topic).unwrap();
         let committed = groups.iter().find(|group| group.group == "readers").map_or(0, |group| group.committed);
         assert!(
             (self.committed..=self.wished.max(self.committed)).contains(&committed) && committed <= status.durable,
@@ -164,7 +165,7 @@ fn produce(address: &str, topic: &str, name: &str, seed: u64, answered: &AtomicU
     for n in 0.. {
         let value = format!("{name}-{n}-{}", "p".repeat(draws.below(300) as usize));
         let level = Level::WITHOUT_COPIES[draws.below(3) as usize];
-        if client.publish_nowait(Some(topic), level, &Publication::new(value.as_bytes())).is_err() {
+        if client.publish_nowait(topic, level, &Publication::new(value.as_bytes())).is_err() {
             break;
         }
         known.sent.insert(value.clone());
@@ -172,22 +173,19 @@ fn produce(address: &str, topic: &str, name: &str, seed: u64, answered: &AtomicU
         while client.in_flight() >= IN_FLIGHT || client.has_reply() {
             let value = in_flight.pop_front().unwrap();
             match client.recv_reply() {
-                Some(Outcome::Stored { offset, level }) => {
+                Some(Ok(Receipt { position, level, .. })) => {
                     answered.fetch_add(1, Ordering::Relaxed);
                     if level >= Level::Written {
-                        known.stored.insert(offset, value);
+                        known.stored.insert(position.offset, value);
                     }
                 }
-                Some(Outcome::Unknown) => {}
+                Some(Err(error)) if error.is_indeterminate() => return known,
                 // Three producers together may fill the queue. The message is not stored then.
-                Some(Outcome::Refused(error)) if error.code == "QUEUE_FULL" => {
+                Some(Err(error)) if error.is(Code::QueueFull) => {
                     known.sent.remove(&value);
                 }
                 other => panic!("{other:?}"),
             }
-        }
-        if client.loss().is_some() {
-            break;
         }
     }
     known
@@ -198,7 +196,7 @@ fn consume(address: &str, topic: &str) -> Known {
     let mut known = Known::default();
     let Ok(mut client) = Client::connect(address, Options::default()) else { return known };
     loop {
-        let last = match client.fetch(Some(topic), "readers", 20, 1000, false) {
+        let last = match client.fetch(topic, "readers", 20, 1000, false) {
             Ok(batch) => {
                 for delivered in batch.iter() {
                     let Delivered::Message(message) = delivered else { panic!("{delivered:?}") };
@@ -214,8 +212,8 @@ fn consume(address: &str, topic: &str) -> Known {
         };
         if let Some(last) = last {
             known.wished = last + 1;
-            match client.ack(Some(topic), "readers", last) {
-                Ok(committed) => known.committed = committed,
+            match client.ack(topic, "readers", Position::bare(last), Level::Default) {
+                Ok(acknowledged) => known.committed = acknowledged.committed,
                 Err(_) => return known,
             }
         }

@@ -12,6 +12,7 @@ pub mod orders;
 pub mod page;
 pub mod pipeline;
 pub mod postgres;
+pub mod raw;
 pub mod resp;
 pub mod s3;
 pub mod takeovers;
@@ -79,4 +80,9 @@ pub fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 /// A text as Windows PowerShell writes it to a file.
 pub fn utf16(text: &str) -> Vec<u8> {
     format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
+}
+
+/// These offsets of a topic with one partition.
+pub fn bare(offsets: &[u64]) -> Vec<plimsoll_client::Position> {
+    offsets.iter().copied().map(plimsoll_client::Position::bare).collect()
 }

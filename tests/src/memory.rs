@@ -1,6 +1,7 @@
 //! Measures how much memory a broker needs for what it stores.
 
-use plimsoll_client::{Client, Level, Options, Outcome, Publication, wire};
+use plimsoll_client::{Client, Level, Options, Publication, wire};
+use plimsoll_client::{Error, Position, Receipt};
 
 /// The memory of a process that is in RAM, in KiB: `VmRSS` of proc(5).
 pub fn resident_kib(pid: u32) -> u64 {
@@ -30,8 +31,8 @@ pub fn publish(address: &str, messages: u64) {
     let mut client = Client::connect(address, Options::default()).expect("the broker listens");
     let mut request = Vec::new();
     let value = [b'm'; 128];
-    wire::encode_publish(&mut request, None, Level::Written, &Publication::new(&value)).expect("a plain message");
-    let stored = |outcome: Option<Outcome>| assert!(matches!(outcome, Some(Outcome::Stored { .. })), "{outcome:?}");
+    wire::encode_publish(&mut request, "default", Level::Written, &Publication::new(&value)).expect("a plain message");
+    let stored = |outcome: Option<Result<Receipt, Error>>| assert!(matches!(outcome, Some(Ok(_))), "{outcome:?}");
     for _ in 1..messages {
         client.publish_encoded(Level::Written, &request).expect("the broker is there");
         if client.in_flight() == 1000 {
@@ -43,8 +44,8 @@ pub fn publish(address: &str, messages: u64) {
     while client.in_flight() > 0 {
         stored(client.recv_reply());
     }
-    let last = client.publish(None, Level::Durable, &Publication::new(&value));
-    stored(last.ok());
+    let last = client.publish("default", Level::Durable, &Publication::new(&value));
+    stored(Some(last));
 }
 
 /// Publishes about this many bytes in messages of 32 KiB as WRITTEN, and then one as DURABLE.
@@ -55,8 +56,8 @@ pub fn publish_bytes(address: &str, bytes: u64) {
     let mut client = Client::connect(address, Options::default()).expect("the broker listens");
     let value = vec![b'm'; VALUE_BYTES];
     let mut request = Vec::new();
-    wire::encode_publish(&mut request, None, Level::Written, &Publication::new(&value)).expect("a plain message");
-    let stored = |outcome: Option<Outcome>| assert!(matches!(outcome, Some(Outcome::Stored { .. })), "{outcome:?}");
+    wire::encode_publish(&mut request, "default", Level::Written, &Publication::new(&value)).expect("a plain message");
+    let stored = |outcome: Option<Result<Receipt, Error>>| assert!(matches!(outcome, Some(Ok(_))), "{outcome:?}");
     for _ in 0..bytes / VALUE_BYTES as u64 {
         client.publish_encoded(Level::Written, &request).expect("the broker is there");
         if client.in_flight() == 64 {
@@ -66,7 +67,7 @@ pub fn publish_bytes(address: &str, bytes: u64) {
     while client.in_flight() > 0 {
         stored(client.recv_reply());
     }
-    stored(client.publish(None, Level::Durable, &Publication::new(&value)).ok());
+    stored(Some(client.publish("default", Level::Durable, &Publication::new(&value))));
 }
 
 /// Reads one message at each of this many places in the default topic, from its start to its end.
@@ -74,10 +75,10 @@ pub fn publish_bytes(address: &str, bytes: u64) {
 /// Panics if a message does not arrive.
 pub fn read_everywhere(address: &str, places: u64) {
     let mut client = Client::connect(address, Options::default()).expect("the broker listens");
-    let status = client.status(None).expect("the topic default");
+    let status = client.status("default").expect("the topic default");
     for place in 0..places {
         let offset = status.start + (status.durable - 1 - status.start) * place / places;
-        let batch = client.read(None, offset, 1, false).expect("a message");
+        let batch = client.read("default", Position::bare(offset), 1, 0, false).expect("a message");
         assert_eq!(batch.messages(), 1, "offset {offset}");
     }
 }

@@ -3,8 +3,10 @@
 //! Each stage takes jobs from one topic, and publishes each of them to the next topic and to a ledger. Workers use no ids and remember
 //! nothing, so only the transaction keeps an order from arriving twice.
 
+use crate::bare;
 use crate::broker::PATIENCE;
 use crate::workspace;
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered, Error, Level, Options, Publication, Transaction};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -61,11 +63,11 @@ impl Pipeline {
         let orders: Vec<String> = text.lines().map(String::from).collect();
         let mut client = connect(address);
         for topic in [STAGES[0].0].into_iter().chain(outputs()) {
-            client.create(topic).expect("a new topic");
+            client.create(topic, &[]).expect("a new topic");
         }
         for some in orders.chunks(500) {
             let batch: Vec<_> = some.iter().map(|order| Publication::new(order.as_bytes())).collect();
-            client.store_batch(Some(STAGES[0].0), Level::Durable, None, &batch).expect("nothing fails yet");
+            client.publish_batch(STAGES[0].0, Level::Durable, None, &batch).expect("nothing fails yet");
         }
         Pipeline { finish, orders, done: AtomicU64::new(0), undone: 0 }
     }
@@ -93,17 +95,18 @@ impl Pipeline {
         self.with_workers(address, |_| {
             for (input, _) in STAGES {
                 wait_until("jobs are left", || {
-                    let confirmed = client.queues(Some(input)).expect("it runs").first().map(|queue| queue.confirmed);
-                    confirmed == Some(client.status(Some(input)).expect("it runs").next)
+                    let confirmed = client.queues(input).expect("it runs").first().map(|queue| queue.confirmed);
+                    confirmed == Some(client.status(input).expect("it runs").next)
                 });
             }
         });
         let mut tally = Tally { undone: self.undone, ..Tally::default() };
         for topic in outputs() {
             let mut arrivals: BTreeMap<&[u8], u64> = self.orders.iter().map(|order| (order.as_bytes(), 0)).collect();
-            let (mut offset, end) = (0, client.status(Some(topic)).expect("it runs").next);
+            let (mut offset, end) = (0, client.status(topic).expect("it runs").next);
             while offset < end {
-                for delivered in client.read_wait(Some(topic), offset, 1000, 1000, false).expect("it runs").iter() {
+                for delivered in client.read(topic, Position::bare(offset), 1000, 1000, false).expect("it runs").iter()
+                {
                     let Delivered::Message(message) = delivered else { panic!("a gap in {topic}") };
                     *arrivals.get_mut(message.value).unwrap_or(&mut tally.foreign) += 1;
                     offset = message.offset + 1;
@@ -117,7 +120,7 @@ impl Pipeline {
 
     fn with_workers<T>(&mut self, address: &str, meanwhile: impl FnOnce(&AtomicU64) -> T) -> T {
         let mut client = connect(address);
-        let stored = STAGES.iter().map(|(_, [next, _])| client.status(Some(next)).expect("it runs").next).sum();
+        let stored = STAGES.iter().map(|(_, [next, _])| client.status(next).expect("it runs").next).sum();
         self.undone += self.done.swap(stored, Ordering::SeqCst).saturating_sub(stored);
         let (pipeline, is_over) = (&*self, &AtomicBool::new(false));
         std::thread::scope(|scope| {
@@ -142,7 +145,7 @@ impl Pipeline {
 
     fn do_jobs(&self, client: &mut Client, (input, outputs): (&str, [&str; 2]), max: u64) -> Result<(), Error> {
         let (mut offsets, mut values) = (Vec::new(), Vec::new());
-        for delivered in client.reserve(Some(input), QUEUE, max, 100, 3_600_000, false)?.iter() {
+        for delivered in client.reserve(input, QUEUE, max, 100, 3_600_000, false)?.iter() {
             let Delivered::Message(job) = delivered else { panic!("a gap in {input}") };
             offsets.push(job.offset);
             values.push(job.value.to_vec());
@@ -155,15 +158,15 @@ impl Pipeline {
             Finish::Together => {
                 let mut transaction = Transaction::new();
                 for (result, topic) in results.iter().flat_map(|result| outputs.map(|topic| (result, topic))) {
-                    transaction.publish(Some(topic), result);
+                    transaction.publish(topic, result);
                 }
-                client.commit(Level::Durable, transaction.confirm(Some(input), QUEUE, &offsets))?;
+                client.commit(Level::Durable, transaction.confirm(input, QUEUE, &bare(&offsets)))?;
             }
             Finish::OneByOne => {
                 for topic in outputs {
-                    client.store_batch(Some(topic), Level::Durable, None, &results)?;
+                    client.publish_batch(topic, Level::Durable, None, &results)?;
                 }
-                client.confirm(Some(input), QUEUE, &offsets)?;
+                client.confirm(input, QUEUE, &bare(&offsets), Level::Default)?;
             }
         }
         self.done.fetch_add(offsets.len() as u64, Ordering::SeqCst);

@@ -3,7 +3,7 @@
 
 use crate::broker::Broker;
 use crate::draws::Draws;
-use plimsoll_client::{Client, Level, Options, Outcome, Publication};
+use plimsoll_client::{Client, Level, Options, Publication};
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -89,7 +89,7 @@ pub fn under_load(
                 (new, next)
             }
         };
-        let log = broker.read_all(None);
+        let log = broker.read_all("default");
         for (offset, payload) in &answered {
             let found = log.get(*offset as usize).map(|bytes| String::from_utf8_lossy(bytes));
             assert_eq!(found.as_deref(), Some(&payload[..]), "seed {seed}, round {round}: offset {offset}");
@@ -108,16 +108,13 @@ fn publish(broker: &Broker, round: u64) -> Vec<(u64, String)> {
     for number in 0.. {
         while client.in_flight() < IN_FLIGHT {
             let payload = format!("{round}-{number}-{}", sent.len());
-            if client.publish_nowait(None, Level::Replicated, &Publication::new(payload.as_bytes())).is_err() {
+            if client.publish_nowait("default", Level::Replicated, &Publication::new(payload.as_bytes())).is_err() {
                 return acknowledged;
             }
             sent.push_back(payload);
         }
         match (client.recv_reply().expect("something is in flight"), sent.pop_front()) {
-            (Outcome::Stored { offset, level: Level::Replicated }, Some(payload)) => {
-                acknowledged.push((offset, payload))
-            }
-            (Outcome::Stored { .. }, _) => {}
+            (Ok(receipt), Some(payload)) => acknowledged.push((receipt.position.offset, payload)),
             _ => return acknowledged,
         }
     }

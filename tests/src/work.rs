@@ -2,9 +2,10 @@
 //! messages are done. No message may be lost, and none may be handed out after its confirmation was answered. Messages
 //! that no consumer can process must be among the dead letters (P15).
 
+use crate::bare;
 use crate::broker::Broker;
 use crate::draws::Draws;
-use plimsoll_client::{Client, Code, Delivered, Error, Level, Options, Outcome, Publication};
+use plimsoll_client::{Client, Code, Delivered, Error, Level, Options, Position, Publication};
 use plimsoll_core::format::layout;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -126,11 +127,11 @@ pub fn is_poison(message: u64) -> bool {
 
 fn publish(address: &str, plan: &Plan) {
     let mut client = Client::connect(address, Options::default()).unwrap();
-    client.create(TOPIC).unwrap();
+    client.create(TOPIC, &[]).unwrap();
     for message in 0..plan.messages {
-        client.publish_nowait(Some(TOPIC), Level::Durable, &Publication::new(message.to_string().as_bytes())).unwrap();
+        client.publish_nowait(TOPIC, Level::Durable, &Publication::new(message.to_string().as_bytes())).unwrap();
         while client.in_flight() >= 500 || message + 1 == plan.messages && client.in_flight() > 0 {
-            assert!(matches!(client.recv_reply(), Some(Outcome::Stored { .. })));
+            assert!(matches!(client.recv_reply(), Some(Ok(_))));
         }
     }
 }
@@ -215,7 +216,7 @@ fn consume(address: &str, plan: &Plan, consumer: u64, book: &Book) {
 /// Returns false if the consumer has to crash now.
 fn work_once(client: &mut Client, plan: &Plan, draws: &mut Draws, book: &Book) -> Result<bool, Error> {
     let asked = book.now();
-    let batch = client.reserve(Some(TOPIC), QUEUE, 1 + draws.below(AT_ONCE), 100, LEASE_MS, false)?;
+    let batch = client.reserve(TOPIC, QUEUE, 1 + draws.below(AT_ONCE), 100, LEASE_MS, false)?;
     let messages: Vec<(u64, String)> = batch
         .iter()
         .filter_map(|delivered| match delivered {
@@ -239,10 +240,10 @@ fn work_once(client: &mut Client, plan: &Plan, draws: &mut Draws, book: &Book) -
         return Ok(false);
     }
     for message in poison {
-        client.abort(Some(TOPIC), QUEUE, message, 0)?;
+        client.abort(TOPIC, QUEUE, Position::bare(message), 0, "")?;
     }
     if !good.is_empty() {
-        client.confirm(Some(TOPIC), QUEUE, &good)?;
+        client.confirm(TOPIC, QUEUE, &bare(&good), Level::Default)?;
         let now = book.now();
         for message in good {
             book.confirm(message, now);
@@ -253,7 +254,7 @@ fn work_once(client: &mut Client, plan: &Plan, draws: &mut Draws, book: &Book) -
 
 /// Whether all work is done: the work queue has no open message left.
 fn is_done(address: &str, plan: &Plan, tally: &mut Tally) -> bool {
-    let queues = Client::connect(address, Options::default()).and_then(|mut client| client.queues(Some(TOPIC)));
+    let queues = Client::connect(address, Options::default()).and_then(|mut client| client.queues(TOPIC));
     let queue = queues.expect("the broker is there").into_iter().find(|queue| queue.group == QUEUE);
     let Some(queue) = queue else { return false };
     tally.journal_bytes_max = tally.journal_bytes_max.max(queue.journal_bytes);
@@ -273,7 +274,7 @@ fn check(broker: &Broker, plan: &Plan, book: &Book, tally: &mut Tally) {
     let mut letters: BTreeMap<u64, u64> = BTreeMap::new();
     let mut position = 0;
     loop {
-        let batch = client.read(Some(&dead), position, 1000, true).unwrap();
+        let batch = client.read(&dead, Position::bare(position), 1000, 0, true).unwrap();
         if batch.is_empty() {
             break;
         }

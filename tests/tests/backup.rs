@@ -86,7 +86,7 @@ fn a_backup_under_load_has_everything_that_was_acknowledged_before_it() {
         }
         over.store(true, Ordering::Release);
     });
-    let all = broker.read_all(None);
+    let all = broker.read_all("default");
     // The broker removes the snapshot after its reply.
     while data.join("snapshot").exists() {
         thread::yield_now();
@@ -99,7 +99,7 @@ fn a_backup_under_load_has_everything_that_was_acknowledged_before_it() {
         done(&["restore", shown(&backup), shown(&restored)]);
         assert!(done(&["verify", shown(&restored)]).ends_with(" is OK\n"));
         let broker = Broker::start(&restored, &SMALL);
-        let messages = broker.read_all(None);
+        let messages = broker.read_all("default");
         assert!(messages.len() as u64 >= durable, "P1: {} of {durable} messages", messages.len());
         assert_eq!(messages, all[..messages.len()]);
         let mut connection = Connection::open(broker.address());
@@ -175,7 +175,7 @@ fn without_a_broker_the_data_directory_is_copied() {
         done(&["restore", shown(&backups), shown(&restored)]).starts_with("restored 1 topic, 1 durable message from ")
     );
     assert_eq!(entries(&restored), ["LOCK", "plimsoll.toml", "topics"]);
-    assert_eq!(Broker::start(&restored, &[]).read_all(None), [b"precious"]);
+    assert_eq!(Broker::start(&restored, &[]).read_all("default"), [b"precious"]);
 }
 
 /// Starts a broker, publishes a message, and makes a backup. Returns what [`plimsoll`] does.
@@ -263,5 +263,5 @@ fn p7_a_vanished_topic_passes_neither_a_start_nor_verify_nor_a_backup() {
     assert!(done(&["repair", dir, "--in-place", "--topic", "orders"]).contains("missing topic or partition are lost"));
     assert_eq!(plimsoll(&["verify", dir]).0, 3);
     done(&["repair", dir, "--in-place"]);
-    assert!(Broker::start(&data, &[]).read_all(None).is_empty());
+    assert!(Broker::start(&data, &[]).read_all("default").is_empty());
 }

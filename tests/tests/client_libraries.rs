@@ -1,7 +1,7 @@
 //! The examples of the Rust and the Python library do what they say, also when the broker is killed under them. And the tests of the Python
 //! library itself.
 
-use plimsoll_client::{Client, Level, Options, Outcome, Publication, Publisher};
+use plimsoll_client::{Client, Level, Options, Publication, Publisher};
 use plimsoll_tests::broker::{Broker, PATIENCE, binary, example, lasting_address};
 use plimsoll_tests::postgres::Cluster;
 use plimsoll_tests::workspace;
@@ -35,7 +35,7 @@ impl Lasting {
         let address = lasting_address();
         let broker = Broker::start(&data.path().join("data"), &["--listen", &address]);
         let mut client = Client::connect(&address, Options::default()).expect("it is ready");
-        client.create_with("orders", &[("dedup-sequences", "100000".into())]).expect("a new topic");
+        client.create("orders", &[("dedup-sequences", "100000")]).expect("a new topic");
         Lasting { data, broker: Some(broker), address }
     }
 
@@ -48,16 +48,16 @@ impl Lasting {
     /// Grows the topic to three partitions, and publishes the value to each.
     fn grow_and_publish(&self, value: &str) {
         let mut client = Client::connect(&self.address, Options::default()).expect("it is ready");
-        client.alter("orders", &[("partitions", "3".into())]).expect("it can grow");
+        client.alter("orders", &[("partitions", "3")], false).expect("it can grow");
         for partition in client.partitions("orders").expect("the topic") {
-            client.store(Some(&partition), Level::Durable, &Publication::new(value.as_bytes())).expect("stored");
+            client.publish(&partition.name, Level::Durable, &Publication::new(value.as_bytes())).expect("stored");
         }
     }
 
     fn publish(&self, value: &str) {
         let mut client = Client::connect(&self.address, Options::default()).expect("it is ready");
-        let outcome = client.publish(Some("orders"), Level::Durable, &Publication::new(value.as_bytes()));
-        assert!(matches!(outcome, Ok(Outcome::Stored { .. })), "{outcome:?}");
+        let outcome = client.publish("orders", Level::Durable, &Publication::new(value.as_bytes()));
+        assert!(matches!(outcome, Ok(_)), "{outcome:?}");
     }
 }
 
@@ -95,7 +95,7 @@ fn p16_an_interrupted_publisher_stores_every_line_once() {
         };
         let stored = |broker: &Lasting| {
             let mut client = Client::connect(&broker.address, Options::default()).expect("it is ready");
-            client.status(Some("orders")).expect("the topic").next
+            client.status("orders").expect("the topic").next
         };
         let (mut interrupted, writer) = publish(&mut command);
         wait_until("1000 messages", || stored(&broker) > 1000);
@@ -108,7 +108,7 @@ fn p16_an_interrupted_publisher_stores_every_line_once() {
         broker.kill_and_start();
         assert!(child.0.wait().expect("it is ours").success(), "{command:?}");
         writer.join().expect("it has taken everything");
-        let mut values = broker.broker.as_ref().expect("it is up").read_all(Some("orders"));
+        let mut values = broker.broker.as_ref().expect("it is up").read_all("orders");
         values.sort_unstable();
         let mut expected: Vec<Vec<u8>> = input.lines().map(|line| line.as_bytes().to_vec()).collect();
         expected.sort_unstable();
@@ -120,16 +120,16 @@ fn p16_an_interrupted_publisher_stores_every_line_once() {
 fn p16_a_duplicate_is_visible_also_after_a_restart() {
     let mut broker = Lasting::start();
     let mut client = Client::connect(&broker.address, Options::default()).expect("it is ready");
-    let message = Publication { id: Some((17, 0)), ..Publication::new(b"mon1") };
-    assert_eq!(client.store(None, Level::Durable, &message).expect("stored").duplicate, Some(false));
+    let message = Publication { id: Some((17, 0).into()), ..Publication::new(b"mon1") };
+    assert!(!client.publish("default", Level::Durable, &message).expect("stored").duplicate);
     broker.kill_and_start();
-    assert_eq!(client.store(None, Level::Durable, &message).expect("stored").duplicate, Some(true));
-    let mut publisher = Publisher::new(client, None, Level::Durable, 8, false).with_ids(17, 0);
+    assert!(client.publish("default", Level::Durable, &message).expect("stored").duplicate);
+    let mut publisher = Publisher::new(client, "default", Level::Durable, 8, false).with_ids(17, 0);
     for value in [b"tue1", b"tue2", b"tue3"] {
         publisher.push(&Publication::new(value)).expect("queued");
     }
     let (summary, error) = publisher.finish();
-    assert_eq!((summary.stored, summary.duplicates, summary.possible_duplicates, error), (3, 1, 0, None));
+    assert_eq!((summary.stored, summary.duplicates, error), (3, 1, None));
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn p15_a_worker_runs_every_job_and_tries_a_failed_one_again() {
         assert!((1..=2).contains(&runs("first")) && runs("second") >= 1);
         assert!(!path("hacked").exists(), "a message is data");
         let mut client = Client::connect(&broker.address, Options::default()).expect("it is ready");
-        let mut is_done = || client.queues(Some("orders")).expect("a queue")[0].confirmed == 3;
+        let mut is_done = || client.queues("orders").expect("a queue")[0].confirmed == 3;
         let begun = Instant::now();
         while !is_done() {
             assert!(begun.elapsed() < PATIENCE, "never confirmed");
@@ -251,7 +251,7 @@ fn p4_the_outbox_of_the_guide_publishes_each_row_once() {
         assert_eq!(session.number("SELECT count(*) FROM outbox"), 0);
         broker.kill_and_start();
     }
-    assert_eq!(broker.broker.as_ref().unwrap().read_all(Some("orders")), events.map(str::as_bytes));
+    assert_eq!(broker.broker.as_ref().unwrap().read_all("orders"), events.map(str::as_bytes));
 }
 
 #[test]

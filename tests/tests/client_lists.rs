@@ -28,7 +28,7 @@ fn keys_are_encoded_as_the_broker_does_it() {
 
     let mut request = Vec::new();
     let message = Publication { key: Some(&key), ..Publication::new(b"x") };
-    encode_publish(&mut request, None, Level::Durable, &message).expect("a message");
+    encode_publish(&mut request, "default", Level::Durable, &message).expect("a message");
     assert_eq!(request, [b"PUBN DURABLE 1 key=", &encoded[..], b"\nx\n"].concat());
 
     let reply = [b"MSGX 0 1 time=0 key=", &encoded[..], b"\nx\nEND 1\n"].concat();
@@ -96,9 +96,9 @@ fn the_client_understands_every_field_of_a_status() {
             damaged_segments
         ],
         { marks, has_copies: true, log: 104, quarantined: None },
-        { replicated: Some(100), durable: 101, written: 102, next: 103, log: Some(104) },
+        { replicated: Some(100), durable: 101, written: 102, next: 103, log: 104 },
         |out, status| encode_status(out, &status),
-        |client| client.status(None)
+        |client| client.status("default")
     );
     same_fields!(
         QueueStatus,
@@ -107,11 +107,11 @@ fn the_client_understands_every_field_of_a_status() {
         { paused: true, dead_letters: 0, longest_ms: 0, slow: 0, details: api::JobCounts::default() },
         { paused: true },
         |out, queue| encode_queues(out, &[queue]),
-        |client| Ok(client.queues(None)?.remove(0))
+        |client| Ok(client.queues("default")?.remove(0))
     );
     for held in [false, true] {
         let sent = api::GroupStatus { group: "a".into(), committed: 1, lag: 2, held, paused: !held };
-        let found = understood(|out| encode_groups(out, &[sent]), |client| client.groups(None));
+        let found = understood(|out| encode_groups(out, &[sent]), |client| client.groups("default"));
         let [found] = &found[..] else { panic!("{found:?}") };
         assert_eq!((&*found.group, found.committed, found.lag, found.held, found.paused), ("a", 1, 2, held, !held));
     }
@@ -140,7 +140,7 @@ fn the_client_understands_every_state_of_a_pending_message() {
             error: Some("a b\n".into()),
             run: None,
         };
-        let found = understood(|out| encode_pending(out, &[message]), |client| client.pending(None, "q", 0, 1));
+        let found = understood(|out| encode_pending(out, &[message]), |client| client.pending("default", "q", 0, 1));
         let [found] = &found[..] else { panic!("{found:?}") };
         assert_eq!((found.offset, found.deliveries, found.idle_ms, &found.state), (1, 2, 7, &state));
         assert_eq!(found.error.as_deref(), Some("a b\n"));

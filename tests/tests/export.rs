@@ -1,7 +1,8 @@
 //! `plimsoll export` and `plimsoll import`: messages come back as they were, from a running broker and from damaged files, and no
 //! repetition stores a message twice.
 
-use plimsoll_client::{Client, Delivered, Level, Options, Outcome, Publication};
+use plimsoll_client::Position;
+use plimsoll_client::{Client, Delivered, Level, Options, Publication};
 use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary};
 use serde_json::{Value, json};
@@ -57,7 +58,7 @@ type Parts = (Option<Vec<u8>>, Vec<(Vec<u8>, Vec<u8>)>, Vec<u8>, Option<i64>);
 
 /// All messages of a topic, and the times at which the broker accepted them.
 fn read(client: &mut Client, topic: &str) -> Vec<(Parts, i64)> {
-    let batch = client.read(Some(topic), 0, 100_000, true).unwrap();
+    let batch = client.read(topic, Position::bare(0), 100_000, 0, true).unwrap();
     let message = |delivered| match delivered {
         Delivered::Message(message) => {
             let headers = message.headers().map(|(name, value)| (name.to_vec(), value.into_owned())).collect();
@@ -79,18 +80,29 @@ fn every_message_comes_back_as_it_was_and_only_once() {
     for (value, n) in [&all[..], b"\n", b"\r", b" ", "text ü \u{2028}\0".as_bytes(), b"\"\\"].into_iter().zip(0..) {
         for message in [
             Publication::new(value),
-            Publication { key: Some(&all), headers: &headers, sent_ms: Some(-7), id: Some((u64::MAX, n)), value },
+            Publication {
+                key: Some(&all),
+                headers: &headers,
+                sent_ms: Some(-7),
+                id: Some((u64::MAX, n).into()),
+                ..Publication::new(value)
+            },
             Publication { key: Some(b""), ..Publication::new(value) },
         ] {
-            assert!(matches!(client.publish(None, Level::Durable, &message), Ok(Outcome::Stored { .. })));
+            assert!(matches!(client.publish("default", Level::Durable, &message), Ok(_)));
         }
     }
     client
-        .store_batch(None, Level::Durable, Some((1, 1)), &[&b"one"[..], b"\xff", &[b'x'; 5000]].map(Publication::new))
+        .publish_batch(
+            "default",
+            Level::Durable,
+            Some((1, 1).into()),
+            &[&b"one"[..], b"\xff", &[b'x'; 5000]].map(Publication::new),
+        )
         .unwrap();
 
     for topic in ["copy", "empty"] {
-        client.create(topic).unwrap();
+        client.create(topic, &[]).unwrap();
     }
     let lines = export(broker.address(), &[]);
     assert_eq!(lines.lines().count(), 21);
@@ -147,7 +159,7 @@ fn an_interrupted_import_is_completed_by_a_repetition() {
     let mut stdin = child.stdin.take().unwrap();
     stdin.write_all(format!("{}\n", lines[..4000].join("\n")).as_bytes()).unwrap();
     let deadline = Instant::now() + PATIENCE;
-    while client.status(None).unwrap().next < 1500 {
+    while client.status("default").unwrap().next < 1500 {
         assert!(Instant::now() < deadline);
     }
     child.kill().unwrap();
@@ -158,7 +170,7 @@ fn an_interrupted_import_is_completed_by_a_repetition() {
     let summary: Value = serde_json::from_str(&error).unwrap();
     assert_eq!((code, summary["lastOffset"].as_u64()), (0, Some(4999)), "{summary}");
     assert!(summary["leftOut"].as_u64() >= Some(1000), "{summary}");
-    let values = broker.read_all(None);
+    let values = broker.read_all("default");
     assert!(values.into_iter().eq((first..first + 5000).map(|offset| offset.to_string().into_bytes())));
 }
 
@@ -182,7 +194,7 @@ fn a_wrong_line_is_named_and_everything_before_it_is_stored() {
         assert!(error.contains(told), "{error}");
         assert!(error.contains("2 messages imported, DURABLE, offsets "), "{error}");
     }
-    assert_eq!(broker.read_all(None).len(), 4);
+    assert_eq!(broker.read_all("default").len(), 4);
     let (code, _, error) = run(broker.address(), &["import", "--topic", "nowhere"], b"");
     assert!(code == 1 && error.contains("NO_TOPIC"), "{error}");
 }
@@ -193,7 +205,7 @@ fn a_range_goes_to_a_file_that_is_never_half() {
     let broker = Broker::start(&data.path().join("data"), &[]);
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     for n in 0..10 {
-        client.store(None, Level::Durable, &Publication::new(format!("{n}").as_bytes())).unwrap();
+        client.publish("default", Level::Durable, &Publication::new(format!("{n}").as_bytes())).unwrap();
         std::thread::sleep(std::time::Duration::from_millis(2));
     }
     let time = format!("time={}", parsed(&export(broker.address(), &[]))[6]["time"]);
@@ -240,7 +252,7 @@ fn killed(data: &Path) -> Vec<PathBuf> {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     for n in 0..100 {
         let value = format!("{n} {}", "v".repeat(200));
-        client.store(None, Level::Durable, &Publication::new(value.as_bytes())).unwrap();
+        client.publish("default", Level::Durable, &Publication::new(value.as_bytes())).unwrap();
     }
     broker.kill();
     segments(data)
@@ -313,7 +325,7 @@ fn a_torn_tail_is_no_damage_and_what_is_behind_it_comes_only_if_asked_for() {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     for n in 0..20 {
         let level = if n < 10 { Level::Durable } else { Level::Written };
-        client.store(None, level, &Publication::new(format!("message {n}").as_bytes())).unwrap();
+        client.publish("default", level, &Publication::new(format!("message {n}").as_bytes())).unwrap();
     }
     broker.kill();
     drop(broker);
@@ -346,7 +358,7 @@ fn a_packed_segment_is_exported_with_its_gaps() {
     assert_eq!(connection.ask(&format!("CONFIRM all {}", confirmed.join(" "))), "CONFIRMED 200");
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     let deadline = Instant::now() + PATIENCE;
-    while client.status(None).unwrap().packed == 0 {
+    while client.status("default").unwrap().packed == 0 {
         assert!(Instant::now() < deadline, "nothing was packed");
         std::thread::sleep(std::time::Duration::from_millis(20));
     }

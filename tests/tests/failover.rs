@@ -2,7 +2,8 @@
 //! its own.
 
 use crate::export::run;
-use plimsoll_client::{Client, Delivered, Error, Level, Options, Outcome, Publication, Publisher};
+use plimsoll_client::Position;
+use plimsoll_client::{Client, Delivered, Error, Level, Options, Publication, Publisher};
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, example, injecting_binary, lasting_address, serve};
 use plimsoll_tests::kept::{pack, store_in, unpack};
 use plimsoll_tests::web::{page_of, request};
@@ -161,7 +162,7 @@ fn a_reader_is_told_where_the_logs_part() {
         let (old, new, both) = diverged(scratch.path(), new_messages);
         let mut readers = [(0, 4), (4, 1), (0, 2)].map(|(offset, count)| {
             let mut client = Client::connect(&both, Options::default()).unwrap();
-            let next = offset + client.read(None, offset, count, false).unwrap().messages();
+            let next = offset + client.read("default", Position::bare(offset), count, 0, false).unwrap().messages();
             (client, next)
         });
         drop(old);
@@ -171,10 +172,10 @@ fn a_reader_is_told_where_the_logs_part() {
             wait_until("the connection is closed", || !client.is_ready());
             std::thread::sleep(std::time::Duration::from_millis(10));
             for _ in 0..if *next > 2 { 2 } else { 0 } {
-                let expected = Error::Diverged { address: new.address().to_owned(), resume: 2 };
-                assert_eq!(client.read(None, *next, 10, false).unwrap_err(), expected);
+                let expected = Error::Diverged { address: new.address().to_owned(), resume: Position::bare(2) };
+                assert_eq!(client.read("default", Position::bare(*next), 10, 0, false).unwrap_err(), expected);
             }
-            let batch = client.read(None, 2, 10, false).unwrap();
+            let batch = client.read("default", Position::bare(2), 10, 0, false).unwrap();
             assert!(batch.iter().all(|delivered| matches!(delivered, Delivered::Message(_))));
             assert_eq!(batch.messages(), new_messages.len() as u64);
         }
@@ -212,7 +213,7 @@ fn p19_a_fenced_broker_says_so_in_every_protocol_and_a_publisher_goes_on() {
     let mut single = Client::connect(old.address(), Options::default()).unwrap();
     let options = Options { reconnect_for: PATIENCE, ..Options::default() };
     let client = Client::connect(&format!("{},{standby}", old.address()), options).unwrap();
-    let mut publisher = Publisher::new(client, None, Level::Replicated, 16, true).with_ids(7, 0);
+    let mut publisher = Publisher::new(client, "default", Level::Replicated, 16, true).with_ids(7, 0);
     let mut sent = Vec::new();
     let mut push = || {
         sent.push(sent.len().to_string());
@@ -220,7 +221,7 @@ fn p19_a_fenced_broker_says_so_in_every_protocol_and_a_publisher_goes_on() {
     };
     let new = std::thread::scope(|scope| {
         let http = scope.spawn(|| request(&page, "GET /v1/topics/idle/messages?offset=0&wait_ms=60000", &[], ""));
-        let library = scope.spawn(|| single.read_wait(Some("idle"), 0, 1, 60_000, false).map(drop));
+        let library = scope.spawn(|| single.read("idle", Position::bare(0), 1, 60_000, false).map(drop));
         (0..100).for_each(|_| push());
         let new = scope.spawn(|| with_store(&scratch.path().join("new"), &["--from", &store, "--listen", &standby]));
         while !new.is_finished() {
@@ -263,8 +264,8 @@ fn a_broker_that_has_lost_its_store_is_left_when_another_one_serves() {
 
     let new = with_store(&scratch.path().join("new"), &["--from", &store_in(&far), "--listen", &standby]);
     assert_eq!(Client::connect(&both, Options::default()).unwrap().current_address(), standby);
-    let mut publish = || client.publish(None, Level::Durable, &Publication::new(b"m")).unwrap();
-    wait_until("the client leaves", || publish() == Outcome::Unknown);
-    assert_eq!(publish(), Outcome::Stored { offset: 0, level: Level::Durable });
+    let mut publish = || client.publish("default", Level::Durable, &Publication::new(b"m"));
+    wait_until("the client leaves", || publish().is_err_and(|error| error.is_indeterminate()));
+    assert_eq!(publish().map(|receipt| (receipt.position.offset, receipt.level)), Ok((0, Level::Durable)));
     assert_eq!(values(&new), ["m"]);
 }

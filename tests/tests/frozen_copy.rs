@@ -23,5 +23,5 @@ fn p18_a_frozen_copy_is_given_up_and_made_again_when_it_thaws() {
 
     broker.wait_for_line_after(lines, "COPIES needed=2 complete=3");
     assert!(broker.stop().success());
-    assert_eq!(Broker::start(&frozen, &[]).read_all(None), [b"one", b"two"]);
+    assert_eq!(Broker::start(&frozen, &[]).read_all("default"), [b"one", b"two"]);
 }

@@ -53,7 +53,7 @@ impl Site {
     /// The broker has everything, and so has one that is started from the copy alone.
     fn both_have_everything(&self, broker: Broker) {
         let all: Vec<Vec<u8>> = (0..MESSAGES).map(|number| format!("{number:0100}").into()).collect();
-        assert_eq!(broker.read_all(Some("orders")), all);
+        assert_eq!(broker.read_all("orders"), all);
         assert!(broker.stop().success());
         let mut other = match self.copy.contains("://") {
             true => serve(injecting_binary(), &self.scratch.path().join("c"), &["--from", &self.copy]),
@@ -61,7 +61,7 @@ impl Site {
         };
         // It is another machine, which has no note of this one's mounts.
         other.env("XDG_STATE_HOME", self.scratch.path().join("state of the other"));
-        assert_eq!(Broker::spawn(other).read_all(Some("orders")), all);
+        assert_eq!(Broker::spawn(other).read_all("orders"), all);
     }
 
     /// The copy does not count, until the command in the line is run.

@@ -354,7 +354,7 @@ fn a_400_names_the_field_and_stores_nothing() {
         assert_eq!((status, answer["field"].as_str().unwrap_or_default()), (400, field), "{body}: {answer}");
         assert!(answer["code"].is_string(), "{answer}");
     }
-    assert!(broker.read_all(None).is_empty());
+    assert!(broker.read_all("default").is_empty());
     assert_eq!(done(&address, "GET /v1/topics/default/groups", &Value::Null)["queues"], json!([]));
 }
 
@@ -364,7 +364,7 @@ fn a_request_that_changes_nothing_says_so() {
     for (id, value, duplicate) in [("17:1", "mon1", false), ("17:1", "tue1", true), ("17:2", "tue2", false)] {
         assert_eq!(done(&address, PUBLISH, &json!({"id": id, "messages": [{"value": value}]}))["duplicate"], duplicate);
     }
-    assert_eq!(broker.read_all(None), [b"mon1", b"tue2"]);
+    assert_eq!(broker.read_all("default"), [b"mon1", b"tue2"]);
     assert_eq!(done(&address, "PUT /v1/topics/t", &Value::Null), json!({"created": "t"}));
     assert_eq!(done(&address, "PUT /v1/topics/t", &Value::Null), json!({"created": "t", "existed": true}));
 }
@@ -482,7 +482,7 @@ fn p16_an_idempotency_key_is_an_id() {
     assert!(status == 400 && answer.contains("another key or value"), "{answer}");
     // The id of the body is used instead, and it is not the text 7:1.
     assert!(!is_duplicate(PUBLISH, "order 17", &json!({"value": "e", "id": "7:1"})));
-    assert_eq!(broker.read_all(None), [b"a", b"b", b"c", b"d", b"e"]);
+    assert_eq!(broker.read_all("default"), [b"a", b"b", b"c", b"d", b"e"]);
     of_queue(&address, "POST", "/reserve", json!({}));
     let confirm = json!({"parts": [{"confirm": {"topic": "default", "queue": "q", "offsets": [0]}}]});
     assert!(!is_duplicate(transaction, "without a publish", &confirm));

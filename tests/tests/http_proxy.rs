@@ -148,7 +148,7 @@ fn only_an_allowed_origin_can_use_the_api_from_a_browser() {
             browser.value(&format!("fetch('http://{page}{path}', {post}).then((r) => r.status, () => 'blocked')"));
         assert_eq!(status, expected, "{path}");
     }
-    assert!(closed.read_all(None).is_empty());
+    assert!(closed.read_all("default").is_empty());
     let (_, headers, _) = request(&open_page, &format!("GET {MESSAGES}"), &[("Origin", "http://other.example")], "");
     assert!(!headers.contains("access-control"), "{headers}");
 

@@ -132,7 +132,7 @@ fn p10_a_failed_force_before_a_close_halts_the_broker() {
     assert!(line.contains("closing an idle file") && line.contains("topics/orders/"), "{line}");
     assert_eq!(broker.wait().code(), Some(4));
     let again = Broker::spawn(hasty(scratch.path(), "", &[]));
-    assert_eq!(again.read_all(Some("orders")), [b"one"]);
+    assert_eq!(again.read_all("orders"), [b"one"]);
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn p18_a_copy_whose_force_before_a_close_fails_is_made_again() {
     assert!(broker.stop().success());
     fs::remove_dir_all(&data).unwrap();
     let again = Broker::spawn(hasty(&data, "", &["--copy", copy.to_str().unwrap()]));
-    assert_eq!(again.read_all(Some("orders")), [b"one", b"two"]);
+    assert_eq!(again.read_all("orders"), [b"one", b"two"]);
 }
 
 #[test]
@@ -170,7 +170,7 @@ fn p19_the_standby_takes_over_after_a_failed_force_before_a_close() {
     assert_eq!(Connection::open(first.address()).ask("PUB @orders REPLICATED one"), "OK 0 REPLICATED");
     assert_eq!(first.wait().code(), Some(4));
     second.wait_until_ready();
-    assert_eq!(second.read_all(Some("orders")), [b"one"]);
+    assert_eq!(second.read_all("orders"), [b"one"]);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use crate::access::{add_user, text};
 use crate::export::run;
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered, Options};
 use plimsoll_tests::broker::Broker;
 use serde_json::{Value, json};
@@ -29,7 +30,7 @@ fn a_record_keeps_its_partition_bytes_nulls_and_time() {
     assert_eq!(shop.messages("shop#2"), [same.clone(), same, json!({"key": "", "value": "", "sent": 1})]);
 
     let mut client = Client::connect(shop.broker.address(), Options::default()).unwrap();
-    let batch = client.read(Some("shop#1"), 0, 1, true).unwrap();
+    let batch = client.read("shop#1", Position::bare(0), 1, 0, true).unwrap();
     let Some(Delivered::Message(binary)) = batch.iter().next() else { panic!("partition 1 is empty") };
     let all: Vec<u8> = (0..=255).collect();
     assert_eq!((binary.key().as_deref(), binary.value), (Some(&all[..]), &all[..]));

@@ -21,7 +21,7 @@ fn lines_are_published_as_an_editor_shows_them() {
     ] {
         let shell = Shell::new();
         shell.ok(&format!("pub --file {arguments}"));
-        assert_eq!(shell.broker.read_all(None), expected, "{arguments}");
+        assert_eq!(shell.broker.read_all("default"), expected, "{arguments}");
     }
 }
 
@@ -51,7 +51,7 @@ fn lines_without_a_byte_order_mark_are_stored_as_they_are() {
     let shell = Shell::new();
     fs::write(shell.dir.path().join("binary"), b"a\0b\0\ncaf\xe9\n").unwrap();
     shell.ok("pub --file binary");
-    assert_eq!(shell.broker.read_all(None), [b"a\0b\0", b"caf\xe9"]);
+    assert_eq!(shell.broker.read_all("default"), [b"a\0b\0", b"caf\xe9"]);
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn import_takes_json_as_people_and_consume_write_it() {
     shell.write("consumed", &shell.ok("consume --offset 0 --format json"));
     shell.ok("topic create copy");
     assert_eq!(shell.run("import @copy consumed").0, 0);
-    assert_eq!(shell.broker.read_all(Some("copy")), shell.broker.read_all(None));
+    assert_eq!(shell.broker.read_all("copy"), shell.broker.read_all("default"));
     assert_eq!(
         shell.json("consume @copy --offset 2 --count 1 --format json")["headers"],
         json!([{"name": "source", "value": "shop"}])
@@ -92,7 +92,7 @@ fn a_file_that_cannot_be_used_is_refused_with_the_cause() {
         let (code, _, error) = shell.run(command);
         assert!(code == 2 && error.contains(cause) && !error.contains("same command"), "{command}: {error}");
     }
-    assert!(shell.broker.read_all(None).is_empty());
+    assert!(shell.broker.read_all("default").is_empty());
 }
 
 #[test]
@@ -194,7 +194,7 @@ fn a_topic_in_the_wrong_place_is_published_with_a_warning() {
         assert!(code == 0 && error.contains("\"@orders\" is taken as a message"), "{command}: {error}");
     }
     assert_eq!(shell.ok("pub --topic default orders @anna").split(',').next(), Some("2 messages DURABLE"));
-    assert_eq!(shell.broker.read_all(None).len(), 12);
+    assert_eq!(shell.broker.read_all("default").len(), 12);
 }
 
 #[test]

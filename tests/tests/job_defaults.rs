@@ -347,8 +347,8 @@ fn p15_no_worker_runs_finished_jobs_again_in_a_queue_of_its_own_making() {
         let (status, answer) = post_to(&page, queue, "reserve", &json!({"consumer": "anna"}));
         assert!(status == 404 && answer.contains(reason), "{answer}");
         let mut client = plimsoll_client::Client::connect(address, Default::default()).unwrap();
-        assert!(client.reserve(None, queue, 1, 0, 0, false).unwrap_err().to_string().contains(reason));
-        let worker = plimsoll_client::Worker::new(address, None, queue);
+        assert!(client.reserve("default", queue, 1, 0, 0, false).unwrap_err().to_string().contains(reason));
+        let worker = plimsoll_client::Worker::new(address, "default", queue);
         assert!(worker.run(|_| panic!("the job runs again")).unwrap_err().to_string().contains(reason));
         let told = says(address, &format!("queue work {queue} --wait 0s --exec true"));
         assert!(told.contains(reason) && told.contains("plimsoll queue create"), "{told}");

@@ -1,6 +1,7 @@
 //! While the broker has several clients, other threads check its large batches, and read, encode and send its large
 //! replies. All stay whole and in order (P14).
 
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered, Level, Options, Publication};
 use plimsoll_sim::kafka::compression::{LZ4, NONE, ZSTD};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
@@ -21,7 +22,7 @@ fn value(offset: usize) -> String {
 fn fill(client: &mut Client) {
     for offset in 0..MESSAGES {
         let level = if offset + 1 == MESSAGES { Level::Durable } else { Level::Written };
-        client.store(None, level, &Publication::new(value(offset).as_bytes())).unwrap();
+        client.publish("default", level, &Publication::new(value(offset).as_bytes())).unwrap();
     }
 }
 
@@ -32,7 +33,7 @@ pub(crate) fn read_side_by_side(address: &str, options: &Options) {
     let read_all = || {
         let (mut client, mut next) = (connect(), 0);
         while next < MESSAGES {
-            for delivered in client.read(None, next as u64, 1000, false).unwrap().iter() {
+            for delivered in client.read("default", Position::bare(next as u64), 1000, 0, false).unwrap().iter() {
                 let Delivered::Message(message) = delivered else { panic!("a gap at {next}") };
                 assert!(message.offset == next as u64 && message.value == value(next).as_bytes(), "at {next}");
                 next += 1;

@@ -23,7 +23,6 @@ mod hostile;
 mod http_api;
 mod http_partitions;
 mod http_proxy;
-mod http_released;
 mod idle_files;
 mod image;
 mod import_kcat;

@@ -4,7 +4,8 @@
 //! This checks P1, P2, P5 and P6 as far as the page cache survives a kill, and that recovery can be interrupted (P9).
 //! The simulator checks the same for a power loss.
 
-use plimsoll_client::{Client, Delivered, Error, Level, Options, Outcome, Publication};
+use plimsoll_client::{Acknowledged, Position, Receipt};
+use plimsoll_client::{Client, Delivered, Error, Level, Options, Publication};
 use plimsoll_tests::broker::{Broker, run};
 use plimsoll_tests::draws::Draws;
 use plimsoll_tests::workspace;
@@ -79,7 +80,7 @@ fn publish_all(draws: &mut Draws, data: &Path, args: &[&str], events: &[&[u8]]) 
             let mut killer = None;
             while unknown.is_empty() && !(todo.is_empty() && in_flight.is_empty()) {
                 if let Some(&event) = todo.front().filter(|_| client.in_flight() < WINDOW) {
-                    let sent = client.publish_nowait(None, Level::Durable, &Publication::new(events[event]));
+                    let sent = client.publish_nowait("default", Level::Durable, &Publication::new(events[event]));
                     if let Err(Error::Connect { .. }) = sent {
                         break;
                     }
@@ -89,13 +90,13 @@ fn publish_all(draws: &mut Draws, data: &Path, args: &[&str], events: &[&[u8]]) 
                 }
                 let event = *in_flight.front().expect("something is in flight");
                 match client.recv_reply().expect("something is in flight") {
-                    Outcome::Stored { offset, level } => {
+                    Ok(Receipt { position: Position { offset, .. }, level, .. }) => {
                         assert_eq!(level, Level::Durable);
                         assert_eq!(acknowledged.insert(offset, event), None, "offset {offset} was given twice");
                         in_flight.pop_front();
                     }
-                    Outcome::Unknown => unknown.extend(in_flight.drain(..)),
-                    Outcome::Refused(error) => panic!("event {event}: {error}"),
+                    Err(error) if error.is_indeterminate() => unknown.extend(in_flight.drain(..)),
+                    Err(error) => panic!("event {event}: {error}"),
                 }
                 replies += 1;
                 if replies == kill_at {
@@ -126,7 +127,7 @@ fn publish_all(draws: &mut Draws, data: &Path, args: &[&str], events: &[&[u8]]) 
 /// Reads every message of the topic, in order, and checks that the offsets have no gaps.
 fn read_all(data: &Path, args: &[&str]) -> Vec<Vec<u8>> {
     let broker = Broker::start(data, args);
-    let log = broker.read_all(None);
+    let log = broker.read_all("default");
     assert_eq!(broker.stop().code(), Some(0));
     log
 }
@@ -176,7 +177,7 @@ fn consume_all(draws: &mut Draws, data: &Path, args: &[&str], log: &[Vec<u8>]) {
                 {
                     killer.join().expect("it is killed");
                 }
-                let batch = match client.fetch(None, "billing", 1 + draws.below(49), 0, false) {
+                let batch = match client.fetch("default", "billing", 1 + draws.below(49), 0, false) {
                     Err(error) => {
                         assert!(error.is_indeterminate() || matches!(error, Error::Connect { .. }), "{error}");
                         break;
@@ -202,8 +203,8 @@ fn consume_all(draws: &mut Draws, data: &Path, args: &[&str], log: &[Vec<u8>]) {
                     break;
                 };
                 asked = asked.max(last);
-                match client.ack(None, "billing", last - 1) {
-                    Ok(committed) => {
+                match client.ack("default", "billing", Position::bare(last - 1), Level::Default) {
+                    Ok(Acknowledged { committed, .. }) => {
                         assert_eq!(committed, last);
                         acked = committed;
                         if acked == end {

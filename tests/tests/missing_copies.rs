@@ -54,7 +54,7 @@ fn p18_a_copy_that_is_removed_or_moved_away_under_the_broker_is_rebuilt_at_its_p
     }
     broker.kill();
     drop(broker);
-    assert_eq!(start(&copy, &[]).read_all(None).len(), 2);
+    assert_eq!(start(&copy, &[]).read_all("default").len(), 2);
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn p18_require_data_refuses_to_begin_anew_and_allows_a_takeover() {
     publish(&broker);
     assert!(broker.stop().success());
     fs::remove_dir_all(&data).unwrap();
-    assert_eq!(Broker::start(&data, &flags).read_all(None).len(), 1);
+    assert_eq!(Broker::start(&data, &flags).read_all("default").len(), 1);
 }
 
 #[test]
@@ -253,7 +253,7 @@ fn p18_without_its_copy_a_broker_stores_nothing_by_default_until_it_may_go_on_al
     assert!(command(&["pub", "three"]).1.starts_with("1 message DURABLE, offset 2,"));
     assert!(matches!(add(), resp::Value::Bulk(_)));
     assert_eq!(command(&["pub", "--level", "replicated", "lost"]).0, 1);
-    assert_eq!(broker.read_all(None).len(), 4);
+    assert_eq!(broker.read_all("default").len(), 4);
 
     let lines = broker.lines().len();
     fs::rename(&away, &mount).unwrap();

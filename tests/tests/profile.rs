@@ -1,7 +1,9 @@
 //! Tests a complete profile from its file: segments of 32 MiB, a capacity of 2 GiB, a force every 50 ms, and a force at
 //! once for critical messages. The behaviour at the capacity is tested with a smaller one.
 
-use plimsoll_client::{Client, Code, Delivered, Level, Options, Outcome, Publication};
+use plimsoll_client::Position;
+use plimsoll_client::SeekTo;
+use plimsoll_client::{Client, Code, Delivered, Level, Options, Publication};
 use plimsoll_core::format::frame::OVERHEAD_BYTES;
 use plimsoll_tests::broker::{Broker, PATIENCE, binary, run, serve};
 use std::path::{Path, PathBuf};
@@ -64,15 +66,8 @@ fn value(n: u64) -> Vec<u8> {
     value
 }
 
-fn stored(outcome: Outcome) -> u64 {
-    match outcome {
-        Outcome::Stored { offset, .. } => offset,
-        other => panic!("{other:?}"),
-    }
-}
-
 /// Publishes the messages with these offsets, all at once. Only the last one is critical. Returns how many were stored.
-fn publish(client: &mut Client, topic: Option<&str>, first: u64, count: u64) -> u64 {
+fn publish(client: &mut Client, topic: &str, first: u64, count: u64) -> u64 {
     for n in first..first + count {
         let level =
             if n + 1 == first + count { Level::Durable } else { [Level::Accepted, Level::Written][n as usize % 2] };
@@ -81,8 +76,8 @@ fn publish(client: &mut Client, topic: Option<&str>, first: u64, count: u64) -> 
     let mut next = first;
     for _ in 0..count {
         match client.recv_reply().unwrap() {
-            Outcome::Stored { offset, .. } if offset == next => next += 1,
-            Outcome::Refused(error) if error.known() == Some(Code::OverCapacity) => {}
+            Ok(receipt) if receipt.position.offset == next => next += 1,
+            Err(error) if error.is(Code::OverCapacity) => {}
             other => panic!("{other:?} behind {next}"),
         }
     }
@@ -90,12 +85,12 @@ fn publish(client: &mut Client, topic: Option<&str>, first: u64, count: u64) -> 
 }
 
 /// Checks every message from the start of a topic to its end against what was published at its offset.
-fn check_all(client: &mut Client, topic: Option<&str>, start: u64, end: u64) {
+fn check_all(client: &mut Client, topic: &str, start: u64, end: u64) {
     let status = client.status(topic).unwrap();
     assert_eq!((status.start, status.durable), (start, end));
     let mut next = start;
     while next < end {
-        for delivered in client.read(topic, next, 1000, false).unwrap().iter() {
+        for delivered in client.read(topic, Position::bare(next), 1000, 0, false).unwrap().iter() {
             let Delivered::Message(message) = delivered else { panic!("{delivered:?} at {next}") };
             assert!(message.offset == next && *message.value == *value(next), "offset {next} holds another message");
             next += 1;
@@ -126,13 +121,16 @@ fn the_profile_whole() {
         let (mut reply, mut seen) = (PATIENCE, PATIENCE);
         for _ in 0..5 {
             let begun = Instant::now();
-            assert_eq!(stored(client.publish(None, level, &Publication::new(&value(next))).unwrap()), next);
+            assert_eq!(
+                client.publish("default", level, &Publication::new(&value(next))).unwrap().position.offset,
+                next
+            );
             reply = reply.min(begun.elapsed());
-            let batch = client.fetch(None, "readers", 1, 10_000, false).unwrap();
+            let batch = client.fetch("default", "readers", 1, 10_000, false).unwrap();
             assert!(matches!(batch.iter().next(), Some(Delivered::Message(message)) if message.offset == next));
             assert!(begun.elapsed() >= INTERVAL, "{level:?}: seen after {:?}", begun.elapsed());
             seen = seen.min(begun.elapsed());
-            client.ack(None, "readers", next).unwrap();
+            client.ack("default", "readers", Position::bare(next), Level::Default).unwrap();
             next += 1;
         }
         assert!(reply < INTERVAL && seen < 10 * INTERVAL, "{level:?}: answered after {reply:?}, seen after {seen:?}");
@@ -142,25 +140,28 @@ fn the_profile_whole() {
     let mut fastest = PATIENCE;
     for _ in 0..5 {
         let begun = Instant::now();
-        assert_eq!(publish(&mut client, None, next, 3), 3);
+        assert_eq!(publish(&mut client, "default", next, 3), 3);
         fastest = fastest.min(begun.elapsed());
         next += 3;
-        assert_eq!(client.status(None).unwrap().durable, next);
+        assert_eq!(client.status("default").unwrap().durable, next);
     }
     assert!(fastest < INTERVAL, "{fastest:?}");
 
     // Fill a few segments.
     let mut critical = next;
     while next * FRAME_BYTES < 5 * SEGMENT_BYTES {
-        assert_eq!(publish(&mut client, None, next, 64), 64);
+        assert_eq!(publish(&mut client, "default", next, 64), 64);
         next += 64;
         critical = next;
     }
     for _ in 0..10 {
-        assert_eq!(stored(client.publish(None, Level::Written, &Publication::new(&value(next))).unwrap()), next);
+        assert_eq!(
+            client.publish("default", Level::Written, &Publication::new(&value(next))).unwrap().position.offset,
+            next
+        );
         next += 1;
     }
-    let status = client.status(None).unwrap();
+    let status = client.status("default").unwrap();
     assert_eq!((status.segments, status.bytes), (6, next * FRAME_BYTES));
     let (_, closed) = log_sizes(&setup.data()).split_last().map(|(last, closed)| (*last, closed.to_vec())).unwrap();
     let is_full = |bytes: &u64| (SEGMENT_BYTES - FRAME_BYTES..=SEGMENT_BYTES).contains(bytes);
@@ -170,11 +171,11 @@ fn the_profile_whole() {
     drop(broker);
     let broker = setup.start();
     let mut client = connect(&broker);
-    let recovered = client.status(None).unwrap().durable;
+    let recovered = client.status("default").unwrap().durable;
     // Messages that were WRITTEN survive the kill of the process, too.
     assert!(recovered >= critical && recovered == next, "{recovered} of {next} messages, {critical} of them critical");
-    check_all(&mut client, None, 0, next);
-    assert_eq!(publish(&mut client, None, next, 1), 1);
+    check_all(&mut client, "default", 0, next);
+    assert_eq!(publish(&mut client, "default", next, 1), 1);
     assert!(broker.stop().success());
 }
 
@@ -191,14 +192,14 @@ fn started_small(on_full: &str) -> (Setup, Broker, u64) {
     assert_eq!(setup.shown("on-full"), (on_full.to_owned(), format!("{}:5", setup.file.display())));
     let broker = setup.start();
     let mut client = connect(&broker);
-    client.create_with("orders", &[("on-full", "reject".to_owned())]).unwrap();
+    client.create("orders", &[("on-full", "reject")]).unwrap();
     let orders = 20;
-    assert_eq!(publish(&mut client, Some("orders"), 0, orders), orders);
+    assert_eq!(publish(&mut client, "orders", 0, orders), orders);
     (setup, broker, orders)
 }
 
 fn bytes_of_all(client: &mut Client) -> u64 {
-    client.status(None).unwrap().bytes + client.status(Some("orders")).unwrap().bytes
+    client.status("default").unwrap().bytes + client.status("orders").unwrap().bytes
 }
 
 #[test]
@@ -207,7 +208,7 @@ fn p12_at_its_capacity_the_profile_rejects() {
     let mut client = connect(&broker);
     let mut next = 0;
     loop {
-        let stored = publish(&mut client, None, next, 64);
+        let stored = publish(&mut client, "default", next, 64);
         next += stored;
         if stored < 64 {
             break;
@@ -222,19 +223,19 @@ fn p12_at_its_capacity_the_profile_rejects() {
     // After a restart no message is missing. Only space that was reserved ahead is free again.
     let broker = setup.start();
     let mut client = connect(&broker);
-    check_all(&mut client, Some("orders"), 0, orders);
-    check_all(&mut client, None, 0, next);
+    check_all(&mut client, "orders", 0, orders);
+    check_all(&mut client, "default", 0, next);
     assert_eq!(bytes_of_all(&mut client), bytes);
-    let more = publish(&mut client, None, next, 64);
+    let more = publish(&mut client, "default", next, 64);
     assert!(more * FRAME_BYTES < BESIDE_MESSAGES, "{more} messages");
     next += more;
-    for (topic, n) in [(None, next), (Some("orders"), orders)] {
+    for (topic, n) in [("default", next), ("orders", orders)] {
         assert_eq!(publish(&mut client, topic, n, 1), 0, "{topic:?}");
     }
     // Space that is freed in one topic can be used by any topic.
-    assert_eq!(client.purge(None, next / 2).unwrap(), next / 2);
-    assert_eq!(publish(&mut client, Some("orders"), orders, 5), 5);
-    assert_eq!(publish(&mut client, None, next, 5), 5);
+    assert_eq!(client.purge("default", SeekTo::Position(Position::bare(next / 2))).unwrap()[0].offset, next / 2);
+    assert_eq!(publish(&mut client, "orders", orders, 5), 5);
+    assert_eq!(publish(&mut client, "default", next, 5), 5);
     assert!(broker.stop().success());
 }
 
@@ -244,11 +245,11 @@ fn p12_at_its_capacity_the_profile_drops_the_oldest_but_not_of_a_topic_that_reje
     let mut client = connect(&broker);
     let mut next = 0;
     while next * FRAME_BYTES < SMALL_CAPACITY + 2 * SEGMENT_BYTES {
-        assert_eq!(publish(&mut client, None, next, 64), 64);
+        assert_eq!(publish(&mut client, "default", next, 64), 64);
         next += 64;
         assert!(bytes_of_all(&mut client) <= SMALL_CAPACITY);
     }
-    let status = client.status(None).unwrap();
+    let status = client.status("default").unwrap();
     // Only whole segments are removed, and no more than necessary.
     let a_segment = SEGMENT_BYTES / FRAME_BYTES;
     assert!(status.start > 0 && status.start.is_multiple_of(a_segment), "{status:?}");
@@ -258,10 +259,10 @@ fn p12_at_its_capacity_the_profile_drops_the_oldest_but_not_of_a_topic_that_reje
 
     let broker = setup.start();
     let mut client = connect(&broker);
-    check_all(&mut client, Some("orders"), 0, orders);
-    check_all(&mut client, None, status.start, next);
-    assert_eq!(publish(&mut client, None, next, 64), 64);
-    assert_eq!(publish(&mut client, Some("orders"), orders, 5), 5);
+    check_all(&mut client, "orders", 0, orders);
+    check_all(&mut client, "default", status.start, next);
+    assert_eq!(publish(&mut client, "default", next, 64), 64);
+    assert_eq!(publish(&mut client, "orders", orders, 5), 5);
     // The disk space of the removed segments is freed.
     let begun = Instant::now();
     while log_sizes(&setup.data()).iter().sum::<u64>() > SMALL_CAPACITY + (1 << 20) {

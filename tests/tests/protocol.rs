@@ -1,7 +1,8 @@
 //! The protocol with clients that are wrong, slow, greedy or gone: each one gets the right answer, and harms no other
 //! client (P14).
 
-use plimsoll_client::{Client, Delivered, Level, Options, Outcome, Publication};
+use plimsoll_client::Position;
+use plimsoll_client::{Client, Delivered, Level, Options, Publication};
 use plimsoll_core::format::frame::Kind;
 use plimsoll_core::format::message::Message;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary};
@@ -150,12 +151,12 @@ fn a_reader_that_does_not_read_is_cut_off() {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     let value = vec![b'v'; 60_000];
     for _ in 0..200 {
-        client.publish_nowait(None, Level::Written, &Publication::new(&value)).unwrap();
+        client.publish_nowait("default", Level::Written, &Publication::new(&value)).unwrap();
     }
     while let Some(outcome) = client.recv_reply() {
-        assert!(matches!(outcome, Outcome::Stored { .. }), "{outcome:?}");
+        assert!(outcome.is_ok(), "{outcome:?}");
     }
-    client.store(None, Level::Durable, &Publication::new(b"the last")).unwrap();
+    client.publish("default", Level::Durable, &Publication::new(b"the last")).unwrap();
     let memory = resident_kib(broker.pid());
 
     let mut slow = TcpStream::connect(broker.address()).unwrap();
@@ -175,7 +176,7 @@ fn a_reader_that_does_not_read_is_cut_off() {
     // By default a FETCH returns up to 4 MiB, and the broker runs no further request while 1 MiB of replies is unsent.
     let grown = resident_kib(broker.pid()).saturating_sub(memory);
     assert!(grown < 32 << 10, "{grown} KiB for one reader that does not read");
-    assert_eq!(client.status(None).unwrap().durable, 201);
+    assert_eq!(client.status("default").unwrap().durable, 201);
     assert!(broker.stop().success());
 }
 
@@ -188,10 +189,10 @@ fn a_slow_reader_is_not_cut_off() {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     let value = vec![b'v'; 60_000];
     for _ in 0..200 {
-        client.publish_nowait(None, Level::Durable, &Publication::new(&value)).unwrap();
+        client.publish_nowait("default", Level::Durable, &Publication::new(&value)).unwrap();
     }
     while let Some(outcome) = client.recv_reply() {
-        assert!(matches!(outcome, Outcome::Stored { .. }), "{outcome:?}");
+        assert!(outcome.is_ok(), "{outcome:?}");
     }
 
     let mut slow = TcpStream::connect(broker.address()).unwrap();
@@ -269,12 +270,15 @@ fn any_bytes_keys_and_headers_come_back_as_they_were() {
     let headers = [(b"type".to_vec(), b"created".to_vec()), (b"any".to_vec(), all.clone())];
     for value in values {
         for (key, headers) in [(None, &[][..]), (Some(&all[..]), &headers)] {
-            let outcome =
-                client.publish(None, Level::Durable, &Publication { value, key, headers, ..Publication::default() });
-            assert!(matches!(outcome, Ok(Outcome::Stored { .. })), "{outcome:?}");
+            let outcome = client.publish(
+                "default",
+                Level::Durable,
+                &Publication { value, key, headers, ..Publication::new(b"") },
+            );
+            assert!(matches!(outcome, Ok(_)), "{outcome:?}");
         }
     }
-    let batch = client.read(None, 0, 100, true).unwrap();
+    let batch = client.read("default", Position::bare(0), 100, 0, true).unwrap();
     let mut messages = 0;
     for (n, delivered) in batch.iter().enumerate() {
         let Delivered::Message(message) = delivered else { panic!("{delivered:?}") };
@@ -321,23 +325,22 @@ fn raw_frames_are_checked_by_the_client() {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     let value = |n: u64| format!("message {n} {}", "é".repeat((n % 50) as usize));
     for n in 0..5000 {
-        client.publish_nowait(None, Level::Durable, &Publication::new(value(n).as_bytes())).unwrap();
+        client.publish_nowait("default", Level::Durable, &Publication::new(value(n).as_bytes())).unwrap();
         if n % 500 == 499 {
             while let Some(outcome) = client.recv_reply() {
-                assert!(matches!(outcome, Outcome::Stored { level: Level::Durable, .. }), "{outcome:?}");
+                assert!(outcome.is_ok(), "{outcome:?}");
             }
         }
     }
     let mut next = 0;
     loop {
-        let raw = client.read_raw(None, next, 20_000).unwrap();
+        let raw = client.read_raw("default", next, 20_000).unwrap();
         if raw.bytes.is_empty() {
             break;
         }
         assert_eq!(raw.first, next);
         assert!(raw.bytes.len() <= 20_000);
-        for frame in raw.frames() {
-            let frame = frame.expect("a whole frame with a good checksum");
+        for frame in plimsoll_tests::raw::frames(&raw) {
             assert_eq!((frame.offset, frame.kind), (next, Kind::Message));
             let message = Message::parse(frame.payload).expect("a message");
             assert_eq!(message.value, value(next).as_bytes());
@@ -345,7 +348,7 @@ fn raw_frames_are_checked_by_the_client() {
         }
     }
     assert!(next > 4000, "only {next} messages stood in closed segments");
-    let batch = client.read(None, next, 5000, false).unwrap();
+    let batch = client.read("default", Position::bare(next), 5000, 0, false).unwrap();
     assert_eq!(batch.messages(), 5000 - next);
 }
 

@@ -1,6 +1,7 @@
 //! Work queues on the real binary: leases and delivery counts after a kill, consumers that crash, and a worker that
 //! outlives its broker.
 
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered, Level, Options, Publication};
 use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, binary, lasting_address, serve};
@@ -82,14 +83,14 @@ fn confirm_what_cannot_be_done(_: &Path, n: u64, broker: Option<&Broker>) {
 fn confirm_where(broker: Option<&Broker>, is: fn(u64) -> bool) {
     let Some(broker) = broker else { return };
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    let batch = client.reserve(Some(TOPIC), QUEUE, 1_000, 1_000, 60_000, false).unwrap();
+    let batch = client.reserve(TOPIC, QUEUE, 1_000, 1_000, 60_000, false).unwrap();
     // Choose a message that no consumer has had before.
     let found = batch.iter().filter_map(|delivered| match delivered {
         Delivered::Message(message) => Some(message.offset).filter(|offset| is(*offset)),
         Delivered::Gap { .. } => None,
     });
     let found = found.last().expect("half is not done yet");
-    client.confirm(Some(TOPIC), QUEUE, &[found]).unwrap();
+    client.confirm(TOPIC, QUEUE, &[Position::bare(found)], Level::Default).unwrap();
 }
 
 fn bury_again(_: &Path, n: u64, broker: Option<&Broker>) {
@@ -97,12 +98,12 @@ fn bury_again(_: &Path, n: u64, broker: Option<&Broker>) {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     let dead = layout::dead_letters(TOPIC);
     // In the beginning there are no dead letters.
-    let Ok(batch) = client.read(Some(&dead), 0, 1, true) else { return };
+    let Ok(batch) = client.read(&dead, Position::bare(0), 1, 0, true) else { return };
     let Some(Delivered::Message(letter)) = batch.iter().next() else { return };
     let (value, headers) = (letter.value.to_vec(), letter.headers().map(|(name, value)| (name.to_vec(), value.into())));
     let headers: Vec<(Vec<u8>, Vec<u8>)> = headers.collect();
-    let again = Publication { value: &value, headers: &headers, ..Publication::default() };
-    client.store(Some(&dead), Level::Durable, &again).unwrap();
+    let again = Publication { value: &value, headers: &headers, ..Publication::new(b"") };
+    client.publish(&dead, Level::Durable, &again).unwrap();
 }
 
 /// Saves the queue's journal at the first restart, and puts this old state back at another one.

@@ -88,16 +88,16 @@ fn a_publish_to_a_priority_that_is_not_there_makes_no_topic_unnoticed() {
 fn the_library_lists_more_than_a_page_and_keeps_every_byte_of_the_largest_job() {
     let data = tempfile::tempdir().unwrap();
     let broker = Broker::start(data.path(), &[]);
-    let mut client = Client::connect(broker.address(), Options::default()).unwrap().with_causes();
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     let value = Vec::from_iter((0..=255).cycle().take(64 << 10));
-    client.set_schedule(None, "a b\n%", &Recurring::new("@yearly", &value)).unwrap();
+    client.set_schedule("default", "a b\n%", &Recurring::new("@yearly", &value)).unwrap();
     for number in 0..250 {
-        client.set_schedule(None, &format!("n{number}"), &Recurring::new("@yearly", b"")).unwrap();
+        client.set_schedule("default", &format!("n{number}"), &Recurring::new("@yearly", b"")).unwrap();
     }
     let all = client.all_schedules().unwrap();
     assert_eq!((all.len(), &all[0].name[..]), (251, "a b\n%"));
     assert!(all[0].message.as_ref().unwrap().value == value);
-    assert_eq!(client.delete_schedule(None, "other").unwrap_err().known_cause(), Some(Cause::NoSchedule));
+    assert_eq!(client.delete_schedule("default", "other").unwrap_err().known_cause(), Some(Cause::NoSchedule));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The real program gets the odd results that the manual pages allow (docs/linux.md). strace injects them.
 
-use plimsoll_client::{Client, Level, Options, Outcome, Publication};
+use plimsoll_client::{Client, Level, Options, Publication};
 use plimsoll_tests::broker::{Broker, Connection, binary, serve};
 use plimsoll_tests::files;
 use std::fs;
@@ -52,9 +52,9 @@ fn publish(broker: &Broker, count: usize) -> Vec<Vec<u8>> {
     let values: Vec<Vec<u8>> = (0..count).map(|n| format!("{n:01000}").into_bytes()).collect();
     for batch in values.chunks(200) {
         for value in batch {
-            client.publish_nowait(None, Level::Durable, &Publication::new(value)).unwrap();
+            client.publish_nowait("default", Level::Durable, &Publication::new(value)).unwrap();
         }
-        assert!(batch.iter().all(|_| matches!(client.recv_reply(), Some(Outcome::Stored { .. }))));
+        assert!(batch.iter().all(|_| matches!(client.recv_reply(), Some(Ok(_)))));
     }
     values
 }
@@ -81,7 +81,7 @@ fn a_cached_read_of_nothing_does_not_cut_durable_messages() {
         fault.assert_injected();
         let recovery = broker.wait_for_line("RECOVERY topic=default");
         assert!(recovery.contains(" records=3001 "), "{recovery}");
-        assert!(broker.read_all(None) == values);
+        assert!(broker.read_all("default") == values);
     }
 }
 
@@ -95,11 +95,11 @@ fn works_despite(rule: &str) {
     command.args(["--segment-bytes", "128KiB"]);
     let broker = Broker::spawn(command);
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    client.create("other").unwrap();
+    client.create("other", &[]).unwrap();
     values.extend(publish(&broker, 60));
-    assert!(broker.read_all(None) == values);
-    let frames = client.read_raw(None, 0, 1 << 20).unwrap();
-    let sent: Vec<Vec<u8>> = frames.messages().map(|message| message.unwrap().1.value.to_vec()).collect();
+    assert!(broker.read_all("default") == values);
+    let frames = client.read_raw("default", 0, 1 << 20).unwrap();
+    let sent = plimsoll_tests::raw::values(&frames);
     assert!(sent.len() > 80 && values.starts_with(&sent), "{} frames", sent.len());
     assert!(broker.stop().success());
     fault.assert_injected();
@@ -165,7 +165,7 @@ fn a_failed_write_or_force_is_never_acknowledged() {
         drop(broker);
         fault.assert_injected();
         fs::rename(&failing, &segment).unwrap();
-        assert!(Broker::start(data.path(), &[]).read_all(None).starts_with(&values), "{rule}");
+        assert!(Broker::start(data.path(), &[]).read_all("default").starts_with(&values), "{rule}");
     }
 }
 
@@ -183,7 +183,7 @@ fn a_write_over_the_quota_waits_for_room() {
     fs::rename(&failing, &segment).unwrap();
     assert_eq!(connection.line(), "OK 1 DURABLE");
     drop(broker);
-    assert_eq!(Broker::start(data.path(), &[]).read_all(None)[1], b"delayed");
+    assert_eq!(Broker::start(data.path(), &[]).read_all("default")[1], b"delayed");
 }
 
 #[test]
@@ -201,7 +201,7 @@ fn a_failed_read_listing_or_lock_ends_the_start_and_loses_nothing() {
         assert!(!Broker::launch(fault.serve(data.path(), only), None).wait().success(), "{rule}");
         fault.assert_injected();
     }
-    assert!(Broker::start(data.path(), &[]).read_all(None) == values);
+    assert!(Broker::start(data.path(), &[]).read_all("default") == values);
 }
 
 #[test]

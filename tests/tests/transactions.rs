@@ -146,5 +146,5 @@ fn p21_over_http_all_parts_are_done_or_none() {
         assert_eq!((status, &refused["field"]), (400, &json!(field)), "{refused}");
     }
     assert_eq!(post(&page, "transactions", r#"{"parts": []}"#).1["code"], "EMPTY");
-    assert_eq!(broker.read_all(Some("out")), [br#"{"b":1.50,"a":2}"#]);
+    assert_eq!(broker.read_all("out"), [br#"{"b":1.50,"a":2}"#]);
 }

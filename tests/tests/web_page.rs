@@ -6,7 +6,8 @@ mod kafka_member;
 mod schedules;
 mod transactions;
 
-use plimsoll_client::{Client, Code, Failed, Level, Options, Outcome, Publication, SeekTo};
+use plimsoll_client::Position;
+use plimsoll_client::{Client, Code, Failed, Level, Options, Publication, SeekTo};
 use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Connection, PATIENCE, binary};
 use plimsoll_tests::mount::{Image, Mounted};
@@ -22,21 +23,21 @@ use std::time::{Duration, Instant};
 fn shop(address: &str) -> Connection {
     let mut client = Client::connect(address, Options::default()).unwrap();
     for topic in ["orders", "quiet"] {
-        client.create(topic).unwrap();
+        client.create(topic, &[]).unwrap();
     }
-    client.create_with("mails", &[("max-deliveries", "1".to_owned())]).unwrap();
+    client.create("mails", &[("max-deliveries", "1")]).unwrap();
     for n in 0..300 {
         let (value, key) = (format!("order {n} <b>&amp;</b>"), format!("customer-{}", n % 7));
         let order = Publication { key: Some(key.as_bytes()), ..Publication::new(value.as_bytes()) };
-        assert!(matches!(client.publish(Some("orders"), Level::Durable, &order).unwrap(), Outcome::Stored { .. }));
+        client.publish("orders", Level::Durable, &order).unwrap();
     }
-    client.seek(Some("orders"), "billing", SeekTo::Offset(120)).unwrap();
+    client.seek("orders", "billing", SeekTo::Position(Position::bare(120))).unwrap();
     for n in 0..6 {
-        client.store(Some("mails"), Level::Durable, &Publication::new(format!("mail {n}").as_bytes())).unwrap();
+        client.publish("mails", Level::Durable, &Publication::new(format!("mail {n}").as_bytes())).unwrap();
     }
-    client.reserve(Some("mails"), "send", 3, 0, 60_000, false).unwrap();
+    client.reserve("mails", "send", 3, 0, 60_000, false).unwrap();
     for offset in 0..3 {
-        client.abort(Some("mails"), "send", offset, 0).unwrap();
+        client.abort("mails", "send", Position::bare(offset), 0, "").unwrap();
     }
     let mut worker = Connection::open(address);
     assert_eq!(worker.ask("RESERVE @mails send 2 10000 600000"), "MSG 3 mail 3");
@@ -67,11 +68,11 @@ fn an_operator_finds_and_mends_what_is_wrong() {
     browser.picture("reset");
     browser.press("Escape");
     browser.wait_for("!document.querySelector('dialog[open]')");
-    assert_eq!(client.groups(Some("orders")).unwrap()[0].committed, 120, "nothing was confirmed");
+    assert_eq!(client.groups("orders").unwrap()[0].committed, 120, "nothing was confirmed");
     browser.click("Reset");
     browser.click("Reset");
     browser.wait_for_text("billing continues at offset 0.");
-    assert_eq!(client.groups(Some("orders")).unwrap()[0].committed, 0);
+    assert_eq!(client.groups("orders").unwrap()[0].committed, 0);
     let line = broker.wait_for_line("OPERATOR ");
     assert!(line.contains(" operation=seek topic=orders group=billing committed=0"), "{line}");
 
@@ -81,10 +82,10 @@ fn an_operator_finds_and_mends_what_is_wrong() {
     browser.click("Pause");
     browser.wait_for_text("billing is paused.");
     browser.wait_for_text("300 messages wait.");
-    assert!(client.groups(Some("orders")).unwrap()[0].paused);
+    assert!(client.groups("orders").unwrap()[0].paused);
     browser.click("Resume");
     browser.wait_for_text("billing gets messages again.");
-    assert!(!client.groups(Some("orders")).unwrap()[0].paused);
+    assert!(!client.groups("orders").unwrap()[0].paused);
 
     // Search by text. What is in a message is shown as text, never as HTML.
     browser.fill("With text", "order 299 ");
@@ -153,19 +154,19 @@ fn failed_jobs_are_retried_for_one_queue_alone_or_discarded() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    let topic = Some("orders");
-    client.create_with("orders", &[("max-deliveries", "1".to_owned())]).unwrap();
+    let topic = "orders";
+    client.create("orders", &[("max-deliveries", "1")]).unwrap();
     for n in 0..6 {
-        client.store(topic, Level::Durable, &Publication::new(format!("order {n}").as_bytes())).unwrap();
+        client.publish(topic, Level::Durable, &Publication::new(format!("order {n}").as_bytes())).unwrap();
     }
     for queue in ["ship", "receipt"] {
         client.reserve(topic, queue, 6, 0, 60_000, false).unwrap();
     }
-    client.confirm(topic, "ship", &[0, 1, 2, 3, 4]).unwrap();
-    client.fail(topic, "ship", 5, 0, "no parcel").unwrap();
+    client.confirm(topic, "ship", &plimsoll_tests::bare(&[0, 1, 2, 3, 4]), Level::Default).unwrap();
+    client.abort(topic, "ship", Position::bare(5), 0, "no parcel").unwrap();
     for offset in 0..6 {
         let error = if offset % 2 == 0 { "<b>no paper</b>" } else { "no ink" };
-        client.fail(topic, "receipt", offset, 0, error).unwrap();
+        client.abort(topic, "receipt", Position::bare(offset), 0, error).unwrap();
     }
 
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
@@ -198,7 +199,7 @@ fn failed_jobs_are_retried_for_one_queue_alone_or_discarded() {
     browser.click("Search");
     browser.click("Discard all");
     browser.wait_for_text("Discard 2 failed jobs?");
-    client.fail(topic, "receipt", 6, 0, "still no paper").unwrap();
+    client.abort(topic, "receipt", Position::bare(6), 0, "still no paper").unwrap();
     browser.wait_for_text("Failed 3");
     browser.click("Discard 2");
     browser.wait_for_text("2 jobs were discarded.");
@@ -241,7 +242,7 @@ fn programs_can_still_list_redrive_and_discard_dead_letters() {
         "reserved"
     );
     assert_eq!(answer_to(&page, "redrive", &json!({"topic": "mails", "text": "mail 1"}))["done"], 1);
-    assert_eq!(client.status(Some("mails")).unwrap().durable, 7);
+    assert_eq!(client.status("mails").unwrap().durable, 7);
     assert_eq!(answer_to(&page, "discard", &json!({"topic": "mails", "text": "mail 2"}))["done"], 1);
 }
 
@@ -339,14 +340,14 @@ fn a_thousand_topics_and_odd_names_stay_usable() {
     let (broker, page) = broker_with_page(data.path(), &[]);
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     for n in 0..997 {
-        client.create(&format!("tenant-{n}")).unwrap();
+        client.create(&format!("tenant-{n}"), &[]).unwrap();
     }
     let (odd, long) = ("a:b c/é", "x".repeat(249));
     for name in [odd, long.as_str()] {
-        client.create(name).unwrap();
-        client.store(Some(name), Level::Durable, &Publication::new(b"a job")).unwrap();
-        client.create_queue(Some(name), name, SeekTo::Start, &[]).unwrap();
-        client.pause(Some(name), name, true).unwrap();
+        client.create(name, &[]).unwrap();
+        client.publish(name, Level::Durable, &Publication::new(b"a job")).unwrap();
+        client.create_queue(name, name, SeekTo::Start, &[]).unwrap();
+        client.pause(name, name).unwrap();
     }
 
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
@@ -386,8 +387,8 @@ fn the_page_shows_copies() {
     let (broker, page) = broker_with_page(data.path(), &["--copy", copy]);
     broker.wait_for_line("COPIES needed=2 complete=2");
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    client.create("orders").unwrap();
-    client.store(Some("orders"), Level::Replicated, &Publication::new(b"an order")).unwrap();
+    client.create("orders", &[]).unwrap();
+    client.publish("orders", Level::Replicated, &Publication::new(b"an order")).unwrap();
 
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
     browser.wait_for_text(copy);
@@ -414,7 +415,7 @@ fn the_page_shows_a_full_disk_until_there_is_room() {
     browser.wait_for(&problems_are("warn Disk"));
 
     let (mut client, value) = (Client::connect(broker.address(), Options::default()).unwrap(), vec![b'x'; 100_000]);
-    let mut publish = || client.store(None, Level::Durable, &Publication::new(&value));
+    let mut publish = || client.publish("default", Level::Durable, &Publication::new(&value));
     assert!((0..1000).find_map(|_| publish().err()).unwrap().is(Code::DiskFull));
     browser.wait_for(&problems_are("bad Disk full"));
     browser.wait_for_text("Publishing is refused. Make room");
@@ -433,7 +434,7 @@ fn the_page_shows_a_limit_that_refuses_requests() {
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
     browser.wait_for_text("Nothing is wrong");
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    assert!(client.create("orders").is_err());
+    assert!(client.create("orders", &[]).is_err());
     broker.wait_for_line("LIMIT_REACHED limit=topics error=there are 1 topics already");
     browser.wait_for(&problems_are("bad Limit"));
     browser.wait_for_text("New topics are refused. Delete some, or raise --max-topics");
@@ -448,7 +449,7 @@ fn the_page_names_who_holds_retention() {
     let (broker, page) = broker_with_page(data.path(), &["--retain-consumed", "yes"]);
     let _worker = shop(broker.address());
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    client.seek(Some("orders"), "audit", SeekTo::Offset(7)).unwrap();
+    client.seek("orders", "audit", SeekTo::Position(Position::bare(7))).unwrap();
     let mut browser = Browser::open(&format!("http://{page}/#topic/orders"), 1400);
     browser.wait_for_text("Retention waits for audit.");
     browser.picture("retention");
@@ -462,10 +463,10 @@ fn the_page_shows_damage_and_the_messages_beside_it() {
     let (broker, _) = broker_with_page(data.path(), &flags);
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     for topic in ["orders", "mails"] {
-        client.create(topic).unwrap();
+        client.create(topic, &[]).unwrap();
     }
     for _ in 0..8 {
-        client.store(Some("mails"), Level::Durable, &Publication::new(&[b'x'; 1500])).unwrap();
+        client.publish("mails", Level::Durable, &Publication::new(&[b'x'; 1500])).unwrap();
     }
     assert!(broker.stop().success());
     fs::write(data.path().join(layout::log_toml(&layout::topic("orders"))), "").unwrap();
@@ -473,7 +474,7 @@ fn the_page_shows_damage_and_the_messages_beside_it() {
     let first = data.path().join(layout::log(&layout::topic("mails"))).join("00000000000000000000.log");
     File::options().write(true).open(first).unwrap().write_all_at(b"y", 100).unwrap();
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    client.reserve(Some("mails"), "send", 8, 0, 600_000, false).unwrap();
+    client.reserve("mails", "send", 8, 0, 600_000, false).unwrap();
     let scrub = plimsoll_tests::broker::run(["scrub", "--now", "--address", broker.address()]);
     assert!(!scrub.status.success());
 
@@ -528,7 +529,7 @@ fn the_page_shows_a_copy_that_has_failed_before_one_that_lags() {
     let frozen = Frozen::new(image.path());
     fs::remove_dir_all(&lost).unwrap();
     fs::write(&lost, "no directory").unwrap();
-    Client::connect(broker.address(), Options::default()).unwrap().create("orders").unwrap();
+    Client::connect(broker.address(), Options::default()).unwrap().create("orders", &[]).unwrap();
     browser.wait_for(&problems_are("bad Copy, warn Copy"));
     browser.wait_for_text(" s behind.");
     browser.picture("copies-in-trouble");
@@ -556,7 +557,7 @@ fn the_page_works_without_a_mouse() {
     }
     assert_eq!(browser.value(focused), "orders");
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    client.store(Some("orders"), Level::Durable, &Publication::new(b"one more")).unwrap();
+    client.publish("orders", Level::Durable, &Publication::new(b"one more")).unwrap();
     browser.wait_for(&lag_is("orders", "181"));
     assert_eq!(browser.value(focused), "orders", "the list was drawn again");
     browser.press("Enter");
@@ -616,5 +617,5 @@ fn a_path_is_shown_as_text_and_a_lost_reply_is_no_success() {
     browser.picture("lost");
     assert!(!browser.text().contains("The message is durable"));
     assert_eq!(browser.value("document.querySelector('textarea').value"), "lost");
-    assert_eq!(broker.read_all(None), [b"once"]);
+    assert_eq!(broker.read_all("default"), [b"once"]);
 }

@@ -4,8 +4,11 @@ mod defaults;
 mod partitions;
 mod results;
 
+use plimsoll_client::FailedPage;
+use plimsoll_client::JobName;
+use plimsoll_client::Position;
 use plimsoll_client::{
-    Client, Code, Delivery, Error, Failed, HandlerError, Job, Level, Notice, Options, PendingState, Publication,
+    Client, Code, Delivery, Error, Failed, HandlerError, Level, Notice, Options, PendingState, Publication,
     QueueStatus, SeekTo, Stopper, Transaction, Worker,
 };
 use plimsoll_tests::broker::{Broker, PATIENCE, lasting_address};
@@ -17,7 +20,7 @@ use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-const MAILS: Option<&str> = Some("mails");
+const MAILS: &str = "mails";
 
 /// A broker with the topic `mails` and its queue `send`.
 struct Shop {
@@ -31,7 +34,7 @@ impl Shop {
     fn start(settings: &[(&str, &str)]) -> Shop {
         let mut shop = Shop { broker: None, address: lasting_address(), data: tempfile::tempdir().unwrap() };
         shop.start_broker();
-        shop.client().create("mails").unwrap();
+        shop.client().create("mails", &[]).unwrap();
         shop.client().create_queue(MAILS, "send", SeekTo::Start, settings).unwrap();
         shop
     }
@@ -45,8 +48,8 @@ impl Shop {
     }
 
     fn publish(&self, values: &[&str]) {
-        let jobs: Vec<Job<'_>> = values.iter().map(|value| Job::new(value.as_bytes())).collect();
-        self.client().enqueue_batch(MAILS, Level::Durable, None, &jobs).unwrap();
+        let jobs: Vec<Publication<'_>> = values.iter().map(|value| Publication::new(value.as_bytes())).collect();
+        self.client().publish_batch(MAILS, Level::Durable, None, &jobs).unwrap();
     }
 
     fn worker(&self, queue: &str) -> Worker {
@@ -185,8 +188,9 @@ fn a_worker_reserves_only_what_it_can_start_and_finishes_that_when_it_stops() {
 #[test]
 fn p15_jobs_of_one_key_run_one_after_the_other() {
     let shop = Shop::start(&[("order", "key"), ("retry-ms", "20")]);
-    let jobs: Vec<Job<'_>> = (0..60).map(|at| Job::new(b"mail").key([b"a", b"b", b"c"][at / 4 % 3])).collect();
-    shop.client().enqueue_batch(MAILS, Level::Durable, None, &jobs).unwrap();
+    let jobs: Vec<Publication<'_>> =
+        (0..60).map(|at| Publication::new(b"mail").key([b"a", b"b", b"c"][at / 4 % 3])).collect();
+    shop.client().publish_batch(MAILS, Level::Durable, None, &jobs).unwrap();
     let steps = Arc::new(Mutex::new(Vec::new()));
     let noted = steps.clone();
     let working = Working::start(shop.worker("send").concurrency(6), move |job| {
@@ -254,11 +258,11 @@ fn a_failed_job_waits_also_if_the_queue_has_no_retry_delay() {
 fn a_gap_and_a_stolen_job_are_reported_and_the_worker_goes_on() {
     let (shop, gate) = (Shop::start(&[]), Arc::new(Gate::default()));
     shop.publish(&["purged", "stolen"]);
-    shop.client().purge(MAILS, 1).unwrap();
+    shop.client().purge(MAILS, SeekTo::Position(Position::bare(1))).unwrap();
     let working = Working::start(shop.worker("send"), gate.handler());
     working.wait_for(|notice| *notice == Notice::Gap { first: 0, next: 1 });
     wait_until("a job", || !gate.came().is_empty());
-    shop.client().steal(MAILS, "send", 1).unwrap();
+    shop.client().steal(MAILS, "send", Position::bare(1)).unwrap();
     gate.open();
     working.wait_for(|notice| matches!(notice, Notice::LeaseLost { offset: 1, error } if error.is(Code::NotReserved)));
     shop.wait_for_confirmed("send", 2);
@@ -269,7 +273,7 @@ fn a_gap_and_a_stolen_job_are_reported_and_the_worker_goes_on() {
 fn a_mistake_ends_the_worker() {
     let shop = Shop::start(&[]);
     let run = |worker: Worker| worker.run(|_| Ok(())).unwrap_err();
-    assert!(run(Worker::new(&shop.address, Some("nowhere"), "send")).is(Code::NoTopic));
+    assert!(run(Worker::new(&shop.address, "nowhere", "send")).is(Code::NoTopic));
     assert!(run(shop.worker("send").concurrency(2).lease(Duration::from_secs(2 * 86_400))).is(Code::BadRequest));
     assert!(run(shop.worker("sned").create_queue(false)).is(Code::NoGroup));
     assert_eq!(shop.client().queues(MAILS).unwrap().len(), 1);
@@ -279,17 +283,18 @@ fn a_mistake_ends_the_worker() {
 #[test]
 fn p16_batches_and_transactions_take_jobs() {
     let shop = Shop::start(&[]);
-    let (mut client, jobs) = (shop.client(), [Job::new(b"now"), Job::new(b"later").after(Duration::from_secs(3600))]);
-    let mut transaction = Transaction::with_text_id("order 18");
-    transaction.enqueue(MAILS, &jobs[0]).enqueue(MAILS, &jobs[1]);
+    let (mut client, jobs) =
+        (shop.client(), [Publication::new(b"now"), Publication::new(b"later").after(Duration::from_secs(3600))]);
+    let mut transaction = Transaction::with_id("order 18");
+    transaction.publish(MAILS, &jobs[0]).publish(MAILS, &jobs[1]);
     for duplicate in [false, true] {
-        let receipt = client.enqueue_batch(MAILS, Level::Durable, Some("order 17"), &jobs).unwrap();
-        assert_eq!((receipt.offset, receipt.duplicate), (0, Some(duplicate)));
+        let receipt = client.publish_batch(MAILS, Level::Durable, Some("order 17".into()), &jobs).unwrap();
+        assert_eq!((receipt.position.offset, receipt.duplicate), (0, duplicate));
         assert_eq!(client.commit(Level::Durable, &transaction).unwrap().duplicate, duplicate);
     }
-    let with_id = [Job::new(b"a").id("own")];
-    assert!(matches!(client.enqueue_batch(MAILS, Level::Durable, None, &with_id), Err(Error::Request(_))));
-    let refused = client.commit(Level::Durable, Transaction::new().enqueue(MAILS, &with_id[0]));
+    let with_id = [Publication::new(b"a").id("own")];
+    assert!(matches!(client.publish_batch(MAILS, Level::Durable, None, &with_id), Err(Error::Request(_))));
+    let refused = client.commit(Level::Durable, Transaction::new().publish(MAILS, &with_id[0]));
     assert!(matches!(refused, Err(Error::Request(_))));
     let scheduled = client.scheduled(MAILS, "send", 0, 10).unwrap();
     assert_eq!(scheduled.iter().map(|job| job.offset).collect::<Vec<_>>(), [1, 3]);
@@ -302,18 +307,17 @@ fn the_code_of_the_guide_runs() -> Result<(), HandlerError> {
     let broker = Broker::start(&data.path().join("data"), &[]);
     let address = broker.address();
 
-    let mut client = Client::connect(address, Options::default())?.with_partitions();
-    client.create_with("mails", &[("partitions", "4".into())])?;
-    client.create_queue(Some("mails"), "send", SeekTo::Start, &[("retry-ms", "5000"), ("max-deliveries", "8")])?;
-    client.enqueue(Some("mails"), Level::Durable, &Job::new(b"welcome").key(b"anna").id("welcome-anna"))?;
-    let reminder = Job::new(b"reminder").after(Duration::from_secs(3600));
-    let receipt = client.enqueue(Some("mails"), Level::Durable, &reminder)?;
-    let position = receipt.position().ok_or("the broker is too old to tell")?;
-    let cancelled = client.cancel_jobs(Some("mails"), "send", &[position])?;
+    let mut client = Client::connect(address, Options::default())?;
+    client.create("mails", &[("partitions", "4")])?;
+    client.create_queue("mails", "send", SeekTo::Start, &[("retry-ms", "5000"), ("max-deliveries", "8")])?;
+    client.publish("mails", Level::Durable, &Publication::new(b"welcome").key(b"anna").id("welcome-anna"))?;
+    let reminder = Publication::new(b"reminder").after(Duration::from_secs(3600));
+    let receipt = client.publish("mails", Level::Durable, &reminder)?;
+    let cancelled = client.cancel("mails", "send", &[receipt.position])?;
     assert_eq!(cancelled, 1);
 
     let (sender, sent) = channel();
-    let worker = Worker::new(address, Some("mails"), "send").concurrency(4);
+    let worker = Worker::new(address, "mails", "send").concurrency(4);
     let stopper = worker.stopper();
     let send_mail = |mail: &[u8]| {
         stopper.stop();
@@ -330,7 +334,7 @@ fn the_code_of_the_guide_runs() -> Result<(), HandlerError> {
         panic!("{} timed out", mail.escape_ascii())
     }
     client.configure(MAILS, "send", &[("max-deliveries", "1")])?;
-    client.enqueue(MAILS, Level::Durable, &Job::new(b"receipt"))?;
+    client.publish(MAILS, Level::Durable, &Publication::new(b"receipt"))?;
     let worker = Worker::new(address, MAILS, "send");
     let stopper = worker.stopper();
     let worker = worker.on_notice(move |_| stopper.stop());
@@ -339,8 +343,8 @@ fn the_code_of_the_guide_runs() -> Result<(), HandlerError> {
         Ok::<(), Error>(())
     })?;
 
-    client.create("invoices")?;
-    client.enqueue(MAILS, Level::Durable, &Job::new(b"order 17"))?;
+    client.create("invoices", &[])?;
+    client.publish(MAILS, Level::Durable, &Publication::new(b"order 17"))?;
     let worker = Worker::new(address, MAILS, "send");
     let stopper = worker.stopper();
     let make_invoice = |order: &[u8]| {
@@ -350,19 +354,19 @@ fn the_code_of_the_guide_runs() -> Result<(), HandlerError> {
     worker.run_with_results(|job| {
         let invoice = make_invoice(&job.value)?;
         let mut results = Transaction::new();
-        results.publish(Some("invoices"), &Publication::new(&invoice));
+        results.publish("invoices", &Publication::new(&invoice));
         Ok(results)
     })?;
-    assert_eq!(broker.read_all(Some("invoices")), [b"invoice for order 17"]);
+    assert_eq!(broker.read_all("invoices"), [b"invoice for order 17"]);
 
-    let mut observer = Client::connect(address, Options::default())?.with_partitions();
+    let mut observer = Client::connect(address, Options::default())?;
     let begun = Instant::now();
-    while observer.failed(MAILS, &Failed::default(), 0, 1)?.is_empty() {
+    while observer.failed(MAILS, &Failed::default(), FailedPage::new(0, 1))?.is_empty() {
         assert!(begun.elapsed() < PATIENCE, "never a dead letter");
         thread::sleep(Duration::from_millis(10));
     }
     let timeouts = Failed { text: Some(b"timed out"), ..Failed::of("send") };
-    let retried = client.retry(Some("mails"), &timeouts, None)?;
+    let retried = client.retry("mails", &timeouts, None)?;
     assert_eq!(retried, 1);
 
     let guide = std::fs::read_to_string(workspace().join("docs/rust.md"))?;
@@ -389,7 +393,9 @@ fn a_handler_can_fail_a_job_for_good_and_is_told_of_a_timeout() {
             Ok(())
         })
     });
-    let step = |offset| shop.client().job(MAILS, plimsoll_client::Position::new(0, offset)).unwrap().remove(0);
+    let step = |offset| {
+        shop.client().job(MAILS, JobName::Position(plimsoll_client::Position::new(0, offset))).unwrap().remove(0)
+    };
     wait_until("both are dead letters", || [0, 1].iter().all(|offset| step(*offset).reason.is_some()));
     stopper.stop();
     running.join().unwrap().unwrap();

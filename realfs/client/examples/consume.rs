@@ -21,7 +21,7 @@ async fn run() -> Result<(), Box<dyn std::error::Error>> {
     }
     let options =
         Options { consumer: Some("archive".to_owned()), reconnect_for: Duration::from_secs(30), ..Options::default() };
-    let mut client = AsyncClient::connect(address, options).await?.with_partitions();
+    let mut client = AsyncClient::connect(address, options).await?;
     loop {
         match archive(&mut client, topic, group, Path::new(directory)).await {
             // What was not acknowledged comes again.
@@ -39,7 +39,7 @@ async fn archive(
     directory: &Path,
 ) -> Result<(), Box<dyn std::error::Error>> {
     // A batch comes from one partition. Names in partition 0 stay the same when the topic grows.
-    let batch = client.fetch(Some(topic), group, 100, 30_000, false).await?;
+    let batch = client.fetch(topic, group, 100, 30_000, false).await?;
     let prefix = if batch.partition() == 0 { String::new() } else { format!("{}-", batch.partition()) };
     for delivered in batch.iter() {
         match delivered {
@@ -57,7 +57,7 @@ async fn archive(
     if let Some(position) = batch.last_position() {
         // The acknowledgement survives a power loss, so the files must too.
         fs::File::open(directory)?.sync_all()?;
-        client.ack_position(Some(topic), group, position, Level::Default).await?;
+        client.ack(topic, group, position, Level::Default).await?;
     }
     Ok(())
 }

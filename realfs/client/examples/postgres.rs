@@ -4,6 +4,7 @@
 //!
 //! `cargo run --example postgres -- ADDRESS TOPIC DATABASE`
 
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Code, Delivered, Error, Options};
 use postgres::NoTls;
 use std::time::Duration;
@@ -41,7 +42,7 @@ fn count_all(
 ) -> Result<bool, Box<dyn std::error::Error>> {
     let partitions = client.partitions(topic)?;
     let mut has_advanced = false;
-    for partition in &partitions {
+    for partition in partitions.iter().map(|partition| &partition.name) {
         // When a topic grows, its only log gets a new name. It must keep its row.
         let row = if *partition == format!("{topic}#0") { topic } else { partition };
         has_advanced |= count(client, database, partition, row, wait_ms.div_ceil(partitions.len() as u64))?;
@@ -61,7 +62,7 @@ fn count(
     transaction.execute("INSERT INTO progress VALUES ($1, 0) ON CONFLICT DO NOTHING", &[&row])?;
     // The lock keeps a second copy of this program from counting the same messages.
     let mut next: i64 = transaction.query_one("SELECT next FROM progress WHERE topic = $1 FOR UPDATE", &[&row])?.get(0);
-    let batch = match client.read_wait(Some(partition), next.try_into()?, 100, wait_ms, false) {
+    let batch = match client.read(partition, Position::bare(next.try_into()?), 100, wait_ms, false) {
         // The topic has just grown. The next round has the new names.
         Err(error) if error.is(Code::BadName) => return Ok(false),
         batch => batch?,

@@ -15,7 +15,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let client = Client::connect(&address, options)?;
     // The id of a message is the number of the producer and that of the line. So a line that was stored before is not stored again, and a
     // message whose reply was lost can be repeated.
-    let mut publisher = Publisher::new(client, Some(&topic), Level::Default, 256, true).with_ids(producer.parse()?, 0);
+    let mut publisher = Publisher::new(client, &topic, Level::Default, 256, true).with_ids(producer.parse()?, 0);
     for line in io::stdin().lines() {
         if let Err(error) = publisher.push(&Publication::new(line?.as_bytes())) {
             // It may be about an earlier message.

@@ -17,7 +17,7 @@ fn main() -> Result<(), HandlerError> {
     // With a name, the worker can confirm what it has done also after its connection was lost.
     let options =
         Options { consumer: Some(name.clone()), reconnect_for: Duration::from_secs(30), ..Options::default() };
-    let worker = Worker::new(address, Some(topic), queue).options(options);
+    let worker = Worker::new(address, topic, queue).options(options);
     let stopper = worker.stopper();
     worker.run(|job| {
         // The message is data. As a part of a command, it would let every publisher run anything here.

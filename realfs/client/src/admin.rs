@@ -2,7 +2,9 @@
 
 use crate::client::requests;
 use crate::level::Level;
-use crate::wire::{Fields, Word, decoded_text, first_number, parse_partition, words};
+use crate::place::SeekTo;
+use crate::position::Position;
+use crate::wire::{Fields, Word, decoded_text, parse_partition, words};
 use std::path::PathBuf;
 
 /// Version and limits of a broker.
@@ -13,7 +15,7 @@ pub struct Hello {
     pub version: String,
     /// The largest payload, bytes: key, headers and value together.
     pub payload_bytes_max: u64,
-    /// The largest batch, bytes. The length of each message counts four bytes. 0: the broker takes no batches.
+    /// The largest batch, bytes. The length of each message counts four bytes.
     pub publish_batch_bytes_max: u64,
     /// The most messages in a batch.
     pub publish_batch_messages_max: u64,
@@ -33,8 +35,8 @@ pub struct TopicStatus {
     pub topic: String,
     /// `Some`: the numbers are sums over so many partitions.
     pub partitions: Option<u32>,
-    /// Tells its log from all others. A topic that was created again has another number. `None`: the broker is too old to tell.
-    pub log: Option<u64>,
+    /// Tells its log from all others. A topic that was created again has another number.
+    pub log: u64,
     /// The log start offset: the first message that is still there.
     pub start: u64,
     /// All messages below this offset are on the disks of enough copies. `None`: the broker has no copies.
@@ -79,8 +81,7 @@ pub struct TopicStatus {
 pub struct TopicSummary {
     /// Its name.
     pub name: String,
-    /// The topic of which it is a partition. `None` for a whole topic, and unless
-    /// [`Client::has_partitions`](crate::Client::has_partitions).
+    /// The topic of which it is a partition. `None` for a whole topic.
     pub topic: Option<String>,
     /// Its index in that topic.
     pub partition: Option<u32>,
@@ -118,7 +119,7 @@ pub struct ScrubStatus {
 pub struct GroupStatus {
     /// Its name.
     pub group: String,
-    /// Its partition. Always 0 unless [`Client::has_partitions`](crate::Client::has_partitions).
+    /// Its partition.
     pub partition: u32,
     /// All messages below this offset are acknowledged.
     pub committed: u64,
@@ -140,15 +141,14 @@ pub struct Measured {
 }
 
 requests! {
-    /// Pauses a group or a work queue: it gets no messages, also after a restart of the broker. Or lets it go on.
-    fn pause(topic: Option<&str>, group: &str, pauses: bool) -> () {
-        ask(
-            if pauses { "PAUSE" } else { "RESUME" },
-            topic,
-            &[Word::Name(group)],
-            if pauses { "PAUSED " } else { "RESUMED " },
-            is(group.to_owned()),
-        )
+    /// Pauses a group or a work queue: it gets no messages, also after a restart of the broker.
+    fn pause(topic: &str, group: &str) -> () {
+        ask("PAUSE", Some(topic), &[Word::Name(group)], "PAUSED ", is(group.to_owned()))
+    }
+
+    /// Ends a `pause`.
+    fn resume(topic: &str, group: &str) -> () {
+        ask("RESUME", Some(topic), &[Word::Name(group)], "RESUMED ", is(group.to_owned()))
     }
 
     /// Everything that the broker measures. docs/protocol.md explains it.
@@ -156,9 +156,9 @@ requests! {
         list("METRICS", None, &[], "METRIC ", measured)
     }
 
-    /// The state of a topic.
-    fn status(topic: Option<&str>) -> TopicStatus {
-        ask("STATUS", topic, &[], "STATUS ", topic_status)
+    /// The state of a topic. With several partitions, its numbers are their sums.
+    fn status(topic: &str) -> TopicStatus {
+        ask("STATUS", Some(topic), &[], "STATUS ", topic_status)
     }
 
     /// How far the check of the stored files is. With `now` the broker begins to check all of them at once.
@@ -166,28 +166,18 @@ requests! {
         ask("SCRUB", None, if now { &[Word::Text("NOW")] } else { &[] }, "SCRUB ", scrub_status)
     }
 
-    /// All topics, also those that the broker does not serve because they are damaged.
-    fn topic_list() -> Vec<TopicSummary> {
+    /// All topics, with an entry for each partition. It includes those that the broker does not serve because they are damaged.
+    fn topics() -> Vec<TopicSummary> {
         list("TOPICS", None, &[], "TOPIC ", topic_summary)
     }
 
-    /// The names of all topics.
-    fn topics() -> Vec<String> {
-        list("TOPICS", None, &[], "TOPIC ", |rest| Fields(rest).text("name"))
-    }
-
-    /// The groups of a topic, without its work queues.
-    fn groups(topic: Option<&str>) -> Vec<GroupStatus> {
-        list("GROUPS", topic, &[], "GROUP ", group_status)
-    }
-
-    /// Creates a topic.
-    fn create(topic: &str) -> () {
-        ask("CREATE", Some(topic), &[], "CREATED ", is(topic.to_owned()))
+    /// The groups of a topic, with an entry for each partition, and without its work queues.
+    fn groups(topic: &str) -> Vec<GroupStatus> {
+        list("GROUPS", Some(topic), &[], "GROUP ", group_status)
     }
 
     /// Creates a topic with settings. Their names and values are in docs/protocol.md.
-    fn create_with(topic: &str, settings: &[(&str, String)]) -> () {
+    fn create(topic: &str, settings: &[(&str, &str)]) -> () {
         ask("CREATE", Some(topic), &setting_words(settings), "CREATED ", is(topic.to_owned()))
     }
 
@@ -195,44 +185,39 @@ requests! {
     ///
     /// The broker refuses more partitions while the topic is compacted and has messages, or while a work queue with
     /// `order=key` has unfinished jobs.
-    fn alter(topic: &str, settings: &[(&str, String)]) -> () {
-        ask("ALTER", Some(topic), &setting_words(settings), "ALTERED ", is(topic.to_owned()))
-    }
-
-    /// As `alter`, but the topic grows even if that breaks compaction or the order of keys.
-    fn force_alter(topic: &str, settings: &[(&str, String)]) -> () {
+    /// With `force` it grows all the same.
+    fn alter(topic: &str, settings: &[(&str, &str)], force: bool) -> () {
         ask(
             "ALTER",
             Some(topic),
-            &[vec![Word::Text("force")], setting_words(settings)].concat(),
+            &Vec::from_iter(force.then_some(Word::Text("force")).into_iter().chain(setting_words(settings))),
             "ALTERED ",
             is(topic.to_owned()),
         )
     }
 
     /// The settings of a topic: name, value, and where the value comes from (`topic`, `broker` or `default`).
-    fn settings(topic: Option<&str>) -> Vec<(String, String, String)> {
-        list("SETTINGS", topic, &[], "SETTING ", |rest| {
+    fn settings(topic: &str) -> Vec<(String, String, String)> {
+        list("SETTINGS", Some(topic), &[], "SETTING ", |rest| {
             let mut words = words(rest).map(|word| String::from_utf8_lossy(word).into_owned());
             Some((words.next()?, words.next()?, words.next()?))
         })
     }
 
-    /// Removes all messages below the offset `before`, which can't be higher than the topic's durable offset. Returns the new log
-    /// start offset.
-    fn purge(topic: Option<&str>, before: u64) -> u64 {
-        ask("PURGE", topic, &[Word::Number(before)], "PURGED ", first_number)
+    /// Removes the messages of one partition before a position, or with [`SeekTo::End`] the durable messages of all.
+    /// Returns where each of these partitions begins now.
+    fn purge(topic: &str, before: SeekTo) -> Vec<Position> {
+        ask_at_place("PURGE", topic, None, before, "PURGED ")
     }
 
-    /// Deletes a topic with its messages and groups, or one of its groups.
-    fn delete(topic: &str, group: Option<&str>) -> () {
-        ask(
-            "DELETE",
-            Some(topic),
-            &group.into_iter().map(Word::Name).collect::<Vec<_>>(),
-            "DELETED ",
-            is([topic].into_iter().chain(group).collect::<Vec<_>>().join(" ")),
-        )
+    /// Deletes a topic with its messages and groups.
+    fn delete(topic: &str) -> () {
+        ask("DELETE", Some(topic), &[], "DELETED ", is(topic.to_owned()))
+    }
+
+    /// Deletes a group or a work queue.
+    fn delete_group(topic: &str, group: &str) -> () {
+        ask("DELETE", Some(topic), &[Word::Name(group)], "DELETED ", is(format!("{topic} {group}")))
     }
 
     /// Makes a snapshot of all topics, and returns its path on the broker's machine. It is a data directory that does not change. The broker
@@ -293,7 +278,7 @@ fn is(text: String) -> impl Fn(&[u8]) -> Option<()> {
     move |rest| (decoded_text(rest) == text || (!text.is_empty() && rest.contains(&b'~'))).then_some(())
 }
 
-fn setting_words<'a>(settings: &'a [(&str, String)]) -> Vec<Word<'a>> {
+pub(crate) fn setting_words<'a>(settings: &[(&'a str, &'a str)]) -> Vec<Word<'a>> {
     settings.iter().map(|(name, value)| Word::Setting(name, value)).collect()
 }
 
@@ -310,7 +295,7 @@ fn topic_status(rest: &[u8]) -> Option<TopicStatus> {
     Some(TopicStatus {
         topic: fields.text("topic")?,
         partitions: fields.get("partitions").and_then(parse_partition),
-        log: fields.number("log"),
+        log: fields.number("log")?,
         start: fields.number("start")?,
         replicated: fields.number("replicated"),
         durable: fields.number("durable")?,
@@ -327,8 +312,8 @@ fn topic_status(rest: &[u8]) -> Option<TopicStatus> {
         packed: fields.number("packed")?,
         packed_bytes: fields.number("packedBytes")?,
         pack_failures: fields.number("packFailures")?,
-        unchecked_bytes: fields.number("uncheckedBytes").unwrap_or(0),
-        damaged_segments: fields.number("damagedSegments").unwrap_or(0),
+        unchecked_bytes: fields.number("uncheckedBytes")?,
+        damaged_segments: fields.number("damagedSegments")?,
     })
 }
 
@@ -374,8 +359,8 @@ fn limits(rest: &[u8]) -> Option<Hello> {
     Some(Hello {
         version: fields.text("version")?,
         payload_bytes_max: fields.number("maxPayload")?,
-        publish_batch_bytes_max: fields.number("maxPublishBatch").unwrap_or(0),
-        publish_batch_messages_max: fields.number("maxPublishBatchMessages").unwrap_or(0),
+        publish_batch_bytes_max: fields.number("maxPublishBatch")?,
+        publish_batch_messages_max: fields.number("maxPublishBatchMessages")?,
         unanswered_max: fields.number("maxUnanswered")?,
         fetch_wait_ms_max: fields.number("maxFetchWaitMs")?,
         fetch_bytes_max: fields.number("maxFetchBytes")?,

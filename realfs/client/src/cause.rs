@@ -60,16 +60,4 @@ impl Cause {
             Cause::NotConfigured => "not-configured",
         }
     }
-
-    /// For a reply without the field `cause`: brokers up to version 0.3.0 tell these four only in words. Nothing else
-    /// in this library reads a sentence.
-    pub(crate) fn from_legacy_sentence(code: &str, sentence: &str) -> Option<Cause> {
-        match code {
-            "HALTED" if sentence.starts_with("fenced:") => Some(Cause::Fenced),
-            "DENIED" if sentence.contains("sign in first") => Some(Cause::SignInRequired),
-            "BAD_REQUEST" if sentence.contains("is not a verb") => Some(Cause::UnknownVerb),
-            "BAD_REQUEST" if sentence.contains("with other settings") => Some(Cause::OtherSettings),
-            _ => None,
-        }
-    }
 }

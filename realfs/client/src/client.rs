@@ -1,16 +1,15 @@
 //! The two clients. Both do the same ([`Session`]): one blocks its thread, the other lets a runtime do other work.
 //!
-//! The verbs are grouped by what they are for, in `consume.rs`, `queue.rs` and `admin.rs`. Each is defined once, for both.
+//! The verbs are grouped by what they are for, in files such as `publish.rs` and `queue.rs`. Each is defined once, for both.
 
 use crate::error::Error;
 use crate::level::Level;
 use crate::options::Options;
-use crate::publish::Outcome;
 use crate::session::Session;
 #[cfg(feature = "tokio")]
 use crate::transport::Polled;
 use crate::transport::{Blocking, now};
-use crate::wire::Publication;
+use crate::wire::{Publication, Receipt, encode_publish};
 use std::os::unix::net::UnixStream;
 
 /// A connection to a broker, for programs that block. The crate's documentation has examples, and says what a lost connection means.
@@ -64,17 +63,18 @@ macro_rules! client {
             /// broker that serves, now and after each lost connection.
             ///
             /// # Errors
-            /// [`Error::Connect`], and [`Error::Broker`] if the broker refuses the user.
+            /// [`Error::Connect`], [`Error::OldBroker`], and [`Error::Broker`] if the broker refuses the user.
             pub $($async)? fn connect(address: &str, options: Options) -> Result<$client, Error> {
                 $now(Session::connect(address, options))$(.$await)?.map($client)
             }
 
-            /// A client over a connection that exists already, for example to a broker in the same process. `address` is for
+            /// A client over a connection that exists already, to a broker in the same process. `address` is for
             /// messages. Signs in, if the options say so. After the connection was lost, every request fails with
             /// [`Error::Connect`].
             ///
             /// # Errors
             /// [`Error::Connect`], and [`Error::Broker`] if the broker refuses the user.
+            #[doc(hidden)]
             pub $($async)? fn over(stream: UnixStream, address: &str, options: Options) -> Result<$client, Error> {
                 $now(Session::over(stream, address, options))$(.$await)?.map($client)
             }
@@ -96,41 +96,6 @@ macro_rules! client {
                 self
             }
 
-            /// Asks the broker to name the [`Cause`](crate::Cause) of each error. That costs no round trip. The fields
-            /// follow the code in [`BrokerError::code`](crate::BrokerError::code), so compare codes with [`Error::is`].
-            /// Call it before the first request.
-            #[must_use]
-            pub fn with_causes(mut self) -> $client {
-                self.0.ask_for_causes();
-                self
-            }
-
-            /// Makes the name of a topic cover all its partitions, and every result tell its partition. Name messages
-            /// by their [`Position`](crate::Position) then, because each partition has its own offsets. It costs no
-            /// round trip, and changes nothing with an older broker. Call it before the first request.
-            #[must_use]
-            pub fn with_partitions(mut self) -> $client {
-                self.enable_partitions();
-                self
-            }
-
-            /// As `with_partitions`, for a client that is in use. No publish may be in flight.
-            pub fn enable_partitions(&mut self) {
-                self.0.ask_for_partitions();
-            }
-
-            /// Makes `queues` and `pending` tell how long jobs have run. It costs no round trip, and changes nothing
-            /// with an older broker. No publish may be in flight.
-            pub fn enable_run_times(&mut self) {
-                self.0.ask_for_run_times();
-            }
-
-            /// Makes messages and jobs tell the text of their id, and lists tell of jobs that are done, keep failing or
-            /// hang. It costs no round trip, and changes nothing with an older broker. No publish may be in flight.
-            pub fn enable_job_details(&mut self) {
-                self.0.ask_for_job_details();
-            }
-
             /// For the broker's HTTP API. It holds from the next request on.
             #[doc(hidden)]
             pub fn introduce_worker(&mut self, terms: &crate::worker_terms::WorkerTerms<'_>) {
@@ -139,47 +104,14 @@ macro_rules! client {
 
             /// Tells the broker that the clients with this random number run their jobs in one process. A job that may
             /// have killed such a process then runs alone before it is given up. No publish may be in flight.
+            #[doc(hidden)]
             pub fn join_worker(&mut self, worker: u64) {
                 self.0.join_worker(worker);
-            }
-
-            /// Why the last lost connection was lost.
-            pub fn loss(&self) -> Option<&Error> {
-                self.0.loss.as_ref()
             }
 
             /// Sends the publishes that were gathered. If that fails, the next `recv_reply` reports it.
             pub $($async)? fn flush(&mut self) {
                 $now(self.0.flush())$(.$await)?
-            }
-
-            /// Publishes a message and waits for the reply. **`Ok` does not mean stored:** match on the [`Outcome`], or call `store`.
-            ///
-            /// # Errors
-            /// [`Error::Connect`] and [`Error::Request`]: nothing was sent. Everything that happens after the message was sent is
-            /// an [`Outcome`].
-            pub $($async)? fn publish(
-                &mut self,
-                topic: Option<&str>,
-                level: Level,
-                message: &Publication<'_>,
-            ) -> Result<Outcome, Error> {
-                $now(self.0.publish(topic, level, message))$(.$await)?
-            }
-
-            /// Publishes messages as one batch and waits for the reply. The broker stores all of them or none, also in a crash. The
-            /// id is that of the whole batch, so the messages have none. `hello` tells how many messages and bytes a batch may have.
-            ///
-            /// # Errors
-            /// As `publish`.
-            pub $($async)? fn publish_batch(
-                &mut self,
-                topic: Option<&str>,
-                level: Level,
-                id: Option<(u64, u32)>,
-                messages: &[Publication<'_>],
-            ) -> Result<Outcome, Error> {
-                $now(self.0.publish_batch(topic, level, id, messages))$(.$await)?
             }
 
             /// Publishes a message without waiting for the reply. Take the reply later with `recv_reply`.
@@ -188,14 +120,14 @@ macro_rules! client {
             /// how many publishes are in flight at once. A client that is dropped discards its buffer.
             ///
             /// # Errors
-            /// As `publish`.
+            /// [`Error::Connect`] and [`Error::Request`]: nothing was sent.
             pub $($async)? fn publish_nowait(
                 &mut self,
-                topic: Option<&str>,
+                topic: &str,
                 level: Level,
                 message: &Publication<'_>,
             ) -> Result<(), Error> {
-                $now(self.0.publish_nowait(topic, level, message))$(.$await)?
+                $now(self.0.publish_nowait(level, |out| encode_publish(out, topic, level, message)))$(.$await)?
             }
 
             /// As `publish_nowait`, for a request that was made with [`encode_publish`](crate::wire::encode_publish) or
@@ -204,34 +136,20 @@ macro_rules! client {
             /// # Errors
             /// [`Error::Connect`].
             pub $($async)? fn publish_encoded(&mut self, level: Level, request: &[u8]) -> Result<(), Error> {
-                $now(self.0.publish_encoded(level, request))$(.$await)?
+                let copy = |out: &mut Vec<u8>| {
+                    out.extend_from_slice(request);
+                    Ok(())
+                };
+                $now(self.0.publish_nowait(level, copy))$(.$await)?
             }
 
-            /// What happened to the oldest publish in flight. Sends what was gathered, and waits for the reply. `None` if no
-            /// publish is in flight.
-            pub $($async)? fn recv_reply(&mut self) -> Option<Outcome> {
+            /// The result of the oldest publish in flight. Sends what was gathered, and waits for the reply. `None` if no
+            /// publish is in flight. Unlike `publish`, it repeats nothing.
+            pub $($async)? fn recv_reply(&mut self) -> Option<Result<Receipt, Error>> {
                 $now(self.0.recv_reply())$(.$await)?
             }
 
-            /// Whether the last [`Outcome::Stored`] was a duplicate: the topic already had a message with that id, and stored nothing. `None`:
-            /// the broker is too old to tell, or the last outcome was another one.
-            pub fn was_duplicate(&self) -> Option<bool> {
-                self.0.publishes.was_duplicate
-            }
-
-            /// The partition of the last [`Outcome::Stored`] or [`Error::BelowLevel`]. `None` after another outcome,
-            /// and unless the client `has_partitions`.
-            pub fn last_partition(&self) -> Option<u32> {
-                self.0.publishes.partition
-            }
-
-            /// [`Committed::partitions`](crate::Committed::partitions) of the last `commit`, also after
-            /// [`Error::CommittedBelowLevel`]. Empty after another error.
-            pub fn last_commit_partitions(&self) -> &[u32] {
-                &self.0.commit_partitions
-            }
-
-            /// Whether `recv_reply` would return an outcome without waiting.
+            /// Whether `recv_reply` would return a result without waiting.
             pub fn has_reply(&mut self) -> bool {
                 self.0.has_reply()
             }

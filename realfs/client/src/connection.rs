@@ -1,9 +1,9 @@
 //! One connection with its buffers.
 
-use crate::error::{Code, Error};
+use crate::error::Error;
 use crate::socket::LINE_BYTES_MAX;
 use crate::transport::{Moved, Transport};
-use crate::wire::{Inbox, expect_reply, words};
+use crate::wire::Inbox;
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
@@ -27,12 +27,8 @@ pub(crate) struct Connection<T> {
     send_failure: Option<io::Error>,
     /// Why the client leaves this broker. Nothing more is sent, and the next request ends with this error.
     pub(crate) abandoned: Option<Error>,
-    /// The broker has said that it knows `TX`.
-    pub(crate) has_transactions: bool,
-    /// The broker has enabled the feature `partitions`.
-    pub(crate) has_partitions: bool,
     /// So many of the next replies are those to [`Connection::introduce`].
-    unanswered_enables: usize,
+    unanswered_introductions: usize,
 }
 
 impl<T: Transport> Connection<T> {
@@ -47,47 +43,37 @@ impl<T: Transport> Connection<T> {
             lent: 0,
             send_failure: None,
             abandoned: None,
-            has_transactions: false,
-            has_partitions: false,
-            unanswered_enables: 0,
+            unanswered_introductions: 0,
         }
-    }
-
-    pub(crate) fn enable(&mut self, feature: &str) {
-        self.introduce(format!("ENABLE {feature}\n").as_bytes());
     }
 
     /// The request, ENABLE or WORKER, is sent with the next one, and no caller sees its reply. No other reply may be
     /// outstanding.
     pub(crate) fn introduce(&mut self, request: &[u8]) {
         self.outbox.extend_from_slice(request);
-        self.unanswered_enables += 1;
+        self.unanswered_introductions += 1;
     }
 
-    pub(crate) fn awaits_enabled(&self) -> bool {
-        self.unanswered_enables > 0
+    fn awaits_introduction(&self) -> bool {
+        self.unanswered_introductions > 0
     }
 
     /// The bytes of the callers' replies that have come. The beginning of the reply to an introduction is none of them:
     /// it is taken out of the inbox when it is complete.
     pub(crate) fn replies(&self) -> &[u8] {
-        if self.awaits_enabled() { &[] } else { self.inbox.unused() }
+        if self.awaits_introduction() { &[] } else { self.inbox.unused() }
     }
 
     /// Call this when `bytes` were received into the room of the inbox.
     fn received(&mut self, bytes: usize) {
         self.inbox.received(bytes);
-        while self.awaits_enabled()
+        while self.awaits_introduction()
             && let Some(end) = self.inbox.line()
         {
-            self.unanswered_enables -= 1;
-            // An older broker does not know the verb. Any other error concerns the whole connection, and so is the
-            // reply to the caller's request too.
-            let has_partitions = |rest: &[u8]| Some(words(rest).any(|word| word == b"partitions"));
+            self.unanswered_introductions -= 1;
+            // An error concerns the whole connection, and so is the reply to the caller's request too.
             let line = &self.inbox.unused()[..end];
-            let reply = if line == b"OK" { Ok(false) } else { expect_reply(line, "ENABLED", has_partitions) };
-            self.has_partitions |= reply == Ok(true);
-            if reply.err().is_none_or(|error| error.is(Code::BadRequest)) {
+            if line == b"OK" || line.starts_with(b"ENABLED") {
                 self.inbox.consume(end + 1);
             }
         }

@@ -1,65 +1,65 @@
-//! Reading messages: for a group, which the broker remembers, or from any offset.
+//! Reading messages: for a group, which the broker remembers, or from any position.
 
 use crate::client::requests;
 use crate::level::Level;
 use crate::place::SeekTo;
-use crate::wire::{Batch, Word, first_number, number_and_level};
+use crate::position::Position;
+use crate::wire::{Batch, Word, number_and_level};
+
+/// The broker has stored an acknowledgement.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Acknowledged {
+    /// The group's committed offset in that partition: the first one that is not acknowledged.
+    pub committed: u64,
+    /// How safe that is.
+    pub level: Level,
+}
 
 requests! {
     /// The next messages of a group, at most `max`. If there is none, the broker waits up to `wait_ms` for the first one. With
-    /// `meta` each message has its time, key, headers and id.
+    /// `meta` each message has its time, key, headers and id. The partitions take turns, and each batch is of one.
     ///
     /// A group delivers to one consumer at a time. The first `fetch` on a connection begins at the group's committed offset. With
     /// [`Options::consumer`](crate::Options::consumer), each one begins there.
-    ///
-    /// After `with_partitions` the partitions take turns, and each batch is of one. Acknowledge it with `ack_position`.
-    fn fetch(topic: Option<&str>, group: &str, max: u64, wait_ms: u64, meta: bool) -> Batch<'_> {
+    fn fetch(topic: &str, group: &str, max: u64, wait_ms: u64, meta: bool) -> Batch<'_> {
         messages(
             "FETCH",
-            topic,
+            Some(topic),
             &[Word::Name(group), Word::Number(max), Word::Number(wait_ms), Word::Meta(meta)],
             wait_ms,
         )
     }
 
-    /// Acknowledges all messages up to and including `offset`. Returns the group's committed offset: the first one that is not
-    /// acknowledged.
-    fn ack(topic: Option<&str>, group: &str, offset: u64) -> u64 {
-        ask("ACK", topic, &[Word::Name(group), Word::Number(offset)], "ACKED ", first_number)
-    }
-
-    /// As `ack`, but returns when the acknowledgement has reached this level. Also returns the level that it has.
-    fn ack_at(topic: Option<&str>, group: &str, offset: u64, level: Level) -> (u64, Level) {
+    /// Acknowledges the messages of one partition, up to and including this one. [`Batch::last_position`] covers a
+    /// whole batch.
+    fn ack(topic: &str, group: &str, last: Position, level: Level) -> Acknowledged {
         ask(
             "ACK",
-            topic,
-            &[Word::Name(group), Word::Number(offset), Word::Text(level.as_str())],
+            Some(topic),
+            &[Word::Name(group), Word::Position(last), Word::Text(level.as_str())],
             "ACKED ",
-            |rest| number_and_level(rest, level),
+            |rest| number_and_level(rest, level).map(|(committed, level)| Acknowledged { committed, level }),
         )
     }
 
-    /// Moves a group's committed offset, and returns it. Of several partitions it tells only the first: see `seek_all`.
-    fn seek(topic: Option<&str>, group: &str, to: SeekTo) -> u64 {
-        ask("SEEK", topic, &[Word::Name(group), Word::Place(to)], "SOUGHT ", first_number)
+    /// Moves a group. Returns where it continues, in each partition in which it was moved.
+    fn seek(topic: &str, group: &str, to: SeekTo) -> Vec<Position> {
+        ask_at_place("SEEK", topic, Some(group), to, "SOUGHT ")
     }
 
-    /// Messages from `offset` on, at most `max`, without a group. With `meta` each message has its time, key, headers and id.
+    /// Messages of one partition from this position on, at most `max`, without a group. If there is none, the broker
+    /// waits up to `wait_ms` for the first one. With `meta` each message has its time, key, headers and id.
     ///
     /// With several addresses each message has them anyway, and after a failover the result can be
     /// [`Error::Diverged`](crate::Error::Diverged).
-    fn read(topic: Option<&str>, offset: u64, max: u64, meta: bool) -> Batch<'_> {
-        read(topic, offset, max, None, meta)
+    fn read(topic: &str, from: Position, max: u64, wait_ms: u64, meta: bool) -> Batch<'_> {
+        read(topic, from, max, wait_ms, meta)
     }
 
-    /// As `read`. If there is no message yet, the broker waits up to `wait_ms` for the first one.
-    fn read_wait(topic: Option<&str>, offset: u64, max: u64, wait_ms: u64, meta: bool) -> Batch<'_> {
-        read(topic, offset, max, Some(wait_ms), meta)
-    }
-
-    /// The offset of the first message that was accepted at this time or later, milliseconds since 1970. If there is none: the
-    /// offset after the last durable message. Of several partitions it tells only the first: see `find_time_all`.
-    fn find_time(topic: Option<&str>, time_ms: i64) -> u64 {
-        ask("FIND", topic, &[Word::Place(SeekTo::TimeMs(time_ms))], "FOUND ", first_number)
+    /// For each partition, the first message that was accepted at this time or later, milliseconds since 1970. If there
+    /// is none: the position after the last durable message.
+    fn find_time(topic: &str, time_ms: i64) -> Vec<Position> {
+        ask_at_place("FIND", topic, None, SeekTo::TimeMs(time_ms), "FOUND ")
     }
 }

@@ -2,8 +2,9 @@
 
 use crate::cause::Cause;
 use crate::level::Level;
+use crate::position::Position;
 
-/// Marks the `detail` of a failed handshake. [`Error::Connect`] is released, and can't get a field for that.
+/// Marks the `detail` of a failed handshake.
 pub(crate) const TLS_TAG: &str = "TLS: ";
 
 /// Why there is no reply to a request, or why the broker refused it.
@@ -17,6 +18,12 @@ pub enum Error {
         address: String,
         /// What the operating system said.
         detail: String,
+    },
+    /// The broker lacks features that this library needs. Nothing was sent.
+    #[error("the broker at {address} is older than this client; upgrade it to 0.8.0 or later")]
+    OldBroker {
+        /// The broker's address.
+        address: String,
     },
     /// The broker answered `ERR`.
     #[error("{0}")]
@@ -49,40 +56,18 @@ pub enum Error {
     /// After a failover: this broker lacks messages that the client has read by offset, and gives their offsets to other messages. To go
     /// on after them would skip those. Read from `resume` instead.
     #[error(
-        "{address} lacks messages that were read before, and uses their offsets again; read again from offset {resume}"
+        "{address} lacks messages that were read before, and uses their offsets again; read again from position {resume}"
     )]
     Diverged {
         /// The broker's address.
         address: String,
-        /// The first offset at which the broker can have a message that the client has not read.
-        resume: u64,
+        /// The first position at which the broker can have a message that the client has not read.
+        resume: Position,
     },
     /// A [`Worker`](crate::Worker) has connected again, and the broker does not show its job at that position. After a
     /// failover another job can be there, so the worker leaves it alone.
     #[error("the broker no longer shows this job at its position, so the worker has not settled it")]
     JobChanged,
-    /// The message is stored, but is less safe than was asked for: the broker has too few copies at the moment.
-    #[error("offset {offset} is stored {}, not {}; check the broker's copies", level.as_str(), asked.as_str())]
-    BelowLevel {
-        /// Its offset. Of a batch: that of the first message.
-        offset: u64,
-        /// The level of the request.
-        asked: Level,
-        /// The level that it has.
-        level: Level,
-    },
-    /// The transaction was carried out, but is less safe than was asked for: the broker has too few copies at the moment.
-    #[error("the transaction is {}, not {}; check the broker's copies", level.as_str(), asked.as_str())]
-    CommittedBelowLevel {
-        /// The level of the request.
-        asked: Level,
-        /// The level that it has.
-        level: Level,
-        /// As [`Committed::results`](crate::Committed::results).
-        results: Vec<u64>,
-        /// As [`Committed::duplicate`](crate::Committed::duplicate).
-        duplicate: bool,
-    },
     /// `force` can't cover messages that were published on an earlier connection. A crash may have lost them.
     #[error("a connection ended while its messages were only {}; read the topic, or publish them again", level.as_str())]
     Unforced {
@@ -118,11 +103,12 @@ impl Error {
 
 /// An `ERR` reply: the broker refused the request.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{} {sentence}", self.bare_code())]
+#[error("{code} {sentence}")]
 pub struct BrokerError {
-    /// The code as the broker sent it. A newer broker may send codes that this client doesn't know. After
-    /// [`Client::with_causes`](crate::Client::with_causes), fields such as `;cause=fenced` follow it.
+    /// The code as the broker sent it. A newer broker may send codes that this client doesn't know.
     pub code: String,
+    /// What followed the code, such as `cause=fenced;part=2`.
+    pub(crate) fields: String,
     /// A sentence for people that says what to do.
     pub sentence: String,
 }
@@ -140,25 +126,16 @@ impl BrokerError {
 
     /// The code, if this client knows it.
     pub fn known(&self) -> Option<Code> {
-        Code::ALL.iter().copied().find(|code| code.as_str() == self.bare_code())
+        Code::ALL.iter().copied().find(|code| code.as_str() == self.code)
     }
 
-    /// The code without the fields that may follow it.
-    pub fn bare_code(&self) -> &str {
-        self.code.split_once(';').map_or(&self.code, |(code, _)| code)
-    }
-
-    /// The cause, if there is one that this client knows. Without [`Client::with_causes`](crate::Client::with_causes),
-    /// and with an older broker, only some are recognised.
+    /// The cause, if there is one that this client knows.
     pub fn known_cause(&self) -> Option<Cause> {
-        match self.field("cause") {
-            Some(word) => Cause::ALL.iter().copied().find(|cause| cause.as_str() == word),
-            None => Cause::from_legacy_sentence(&self.code, &self.sentence),
-        }
+        let word = self.field("cause")?;
+        Cause::ALL.iter().copied().find(|cause| cause.as_str() == word)
     }
 
-    /// The index of the part of a transaction that was refused. It needs
-    /// [`Client::with_causes`](crate::Client::with_causes).
+    /// The index of the part of a transaction that was refused.
     pub fn part_index(&self) -> Option<usize> {
         self.field("part")?.parse::<usize>().ok()?.checked_sub(1)
     }
@@ -169,7 +146,7 @@ impl BrokerError {
     }
 
     fn field(&self, name: &str) -> Option<&str> {
-        self.code.split(';').skip(1).find_map(|field| field.strip_prefix(name)?.strip_prefix('='))
+        self.fields.split(';').find_map(|field| field.strip_prefix(name)?.strip_prefix('='))
     }
 }
 

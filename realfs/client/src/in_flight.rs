@@ -4,35 +4,12 @@ use crate::error::Error;
 use crate::level::Level;
 use std::collections::VecDeque;
 
-/// A publish whose reply was not taken yet.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Sent {
-    pub(crate) level: Level,
-    pub(crate) has_id: bool,
-    /// The reply to `ENABLE` comes before its own.
-    pub(crate) follows_enable: bool,
-}
-
-/// Whether the broker marks duplicates on this connection.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) enum Duplicates {
-    #[default]
-    NotRequested,
-    /// The reply is awaited, or the broker is too old.
-    Requested,
-    Enabled,
-}
-
 #[derive(Debug, Default)]
 pub(crate) struct InFlight {
-    /// On this connection, oldest first.
-    pub(crate) sent: VecDeque<Sent>,
+    /// The level of each publish on this connection whose reply was not taken yet, oldest first.
+    pub(crate) sent: VecDeque<Level>,
     /// Older publishes whose replies were lost. Each is still to be reported as unknown.
     pub(crate) unknown: u64,
-    pub(crate) duplicates: Duplicates,
-    /// About the last outcome.
-    pub(crate) was_duplicate: Option<bool>,
-    pub(crate) partition: Option<u32>,
     /// The lowest level among the messages that were stored through this connection.
     lowest: Option<Level>,
     /// The same for earlier connections. No `FORCE` covers those messages.
@@ -56,7 +33,6 @@ impl InFlight {
     pub(crate) fn note_disconnect(&mut self) {
         self.unknown += self.sent.len() as u64;
         self.sent.clear();
-        self.duplicates = Duplicates::NotRequested;
         self.lowest_earlier = self.lowest_earlier.into_iter().chain(self.lowest.take()).min();
     }
 

@@ -6,7 +6,7 @@ use crate::job_search::JobSearch;
 use crate::job_steps::{JobState, JobStep, id_word};
 use crate::jobs::Failed;
 use crate::position::{Position, by_partition};
-use crate::session::{DEFAULT_TOPIC, Session};
+use crate::session::Session;
 use crate::transport::Transport;
 use crate::wire::{Delivered, Fields, Word, first_number};
 use std::collections::BTreeMap;
@@ -16,24 +16,24 @@ const OFFSETS_AT_ONCE: usize = 100;
 const LETTERS_MAX: u64 = 1000;
 
 requests! {
-    /// The positions that the job with this id has in a work queue now, for `cancel_jobs`, `promote_job` and
-    /// `steal_job`. That of a retry replaces the first one. A batch has several. Empty: there is no such job.
+    /// The positions that the job with this id has in a work queue now, for `cancel`, `promote` and
+    /// `steal`. That of a retry replaces the first one. A batch has several. Empty: there is no such job.
     ///
     /// If the id has left the topic's dedup window, the broker reads the topic.
-    fn jobs_with_id(topic: Option<&str>, queue: &str, id: &str) -> Vec<Position> {
+    fn jobs_with_id(topic: &str, queue: &str, id: &str) -> Vec<Position> {
         jobs_with_id(topic, queue, id)
     }
 
-    /// The same for the failed jobs with this id that were neither retried nor discarded, for `retry_jobs` and
-    /// `discard_jobs`. Without a queue it covers all. It needs `with_partitions`.
-    fn failed_jobs_with_id(topic: Option<&str>, queue: Option<&str>, id: &str) -> Vec<Position> {
+    /// The same for the failed jobs with this id that were neither retried nor discarded, for `retry` and
+    /// `discard`. Without a queue it covers all.
+    fn failed_jobs_with_id(topic: &str, queue: Option<&str>, id: &str) -> Vec<Position> {
         failed_jobs_with_id(topic, queue, id)
     }
 
     /// The texts of the ids of these jobs, for lists such as `pending`, `scheduled` and `done`. It leaves out the jobs
     /// without one, and all if the user may not read the topic.
-    fn id_texts(topic: Option<&str>, jobs: &[Position]) -> BTreeMap<Position, String> {
-        id_texts(topic.unwrap_or(DEFAULT_TOPIC), jobs)
+    fn id_texts(topic: &str, jobs: &[Position]) -> BTreeMap<Position, String> {
+        id_texts(topic, jobs)
     }
 }
 
@@ -51,40 +51,30 @@ pub fn current_positions(steps: &[JobStep], queue: &str) -> Vec<Position> {
 }
 
 impl<T: Transport> Session<T> {
-    async fn steps_with_id(&mut self, topic: Option<&str>, id: &str) -> Result<Vec<JobStep>, Error> {
+    async fn steps_with_id(&mut self, topic: &str, id: &str) -> Result<Vec<JobStep>, Error> {
         match self.job_steps(topic, &id_word(id)).await? {
             steps if steps.is_empty() => Ok(self.search_jobs(topic, JobSearch::new().id(id)).await?.steps),
             steps => Ok(steps),
         }
     }
 
-    async fn jobs_with_id(&mut self, topic: Option<&str>, queue: &str, id: &str) -> Result<Vec<Position>, Error> {
+    async fn jobs_with_id(&mut self, topic: &str, queue: &str, id: &str) -> Result<Vec<Position>, Error> {
         Ok(current_positions(&self.steps_with_id(topic, id).await?, queue))
     }
 
     async fn failed_jobs_with_id(
         &mut self,
-        topic: Option<&str>,
+        topic: &str,
         queue: Option<&str>,
         id: &str,
     ) -> Result<Vec<Position>, Error> {
-        if !self.has_partitions().await? {
-            return Err(self.no_positions());
-        }
         // A letter has the text, also after its job was removed from the topic.
         let between = [Word::Number(0), Word::Number(LETTERS_MAX), Word::Bytes("id", id.as_bytes())];
         let words = Failed { queue, ..Failed::default() }.around(between);
         let mut jobs = Vec::new();
-        match self.messages("FAILED", topic, &words, 0).await {
-            Ok(letters) => {
-                for delivered in letters.iter() {
-                    let Delivered::Message(letter) = delivered else { continue };
-                    jobs.extend(letter.failed_job());
-                }
-            }
-            // The broker is older than these texts.
-            Err(error) if error.is(Code::BadRequest) => {}
-            Err(error) => return Err(error),
+        for delivered in self.messages("FAILED", Some(topic), &words, 0).await?.iter() {
+            let Delivered::Message(letter) = delivered else { continue };
+            jobs.extend(letter.failed_job());
         }
         // Older jobs, and the later ones of a batch, are only found in the topic.
         let steps = match jobs.is_empty() {
@@ -101,17 +91,17 @@ impl<T: Transport> Session<T> {
 
     async fn id_texts(&mut self, topic: &str, jobs: &[Position]) -> Result<BTreeMap<Position, String>, Error> {
         let mut texts = BTreeMap::new();
-        let logs = if jobs.is_empty() { Vec::new() } else { self.partition_list(topic).await? };
+        let logs = if jobs.is_empty() { Vec::new() } else { self.partitions(topic).await? };
         for jobs in by_partition(jobs) {
             let partition = jobs[0].partition;
-            // A client without partitions calls the one log that it names partition 0.
+            // A client for single logs calls the one log that it names partition 0.
             let Some(log) = logs.iter().rfind(|log| logs.len() == 1 || log.index == partition) else { continue };
             let text =
                 |rest: &[u8]| Some((Position::new(partition, first_number(rest)?), Fields(rest).text("idText")?));
             for some in jobs.chunks(OFFSETS_AT_ONCE) {
                 let offsets = Vec::from_iter(some.iter().map(|job| Word::Number(job.offset)));
                 match self.list("IDS", Some(&log.name), &offsets, "ID ", text).await {
-                    Err(error) if error.is(Code::Denied) || error.is(Code::BadRequest) => return Ok(texts),
+                    Err(error) if error.is(Code::Denied) => return Ok(texts),
                     found => texts.extend(found?),
                 }
             }

@@ -4,7 +4,7 @@ use crate::client::requests;
 use crate::error::Error;
 use crate::job_steps::{JobStep, id_word};
 use crate::position::Position;
-use crate::session::{DEFAULT_TOPIC, Session};
+use crate::session::Session;
 use crate::transport::Transport;
 use crate::wire::{Fields, Word, parse_number, unexpected};
 use std::collections::VecDeque;
@@ -72,13 +72,13 @@ pub struct FoundJobs {
 
 requests! {
     /// As `job`, for the jobs that match. The broker reads the whole topic for this, a part for each request.
-    fn search_jobs(topic: Option<&str>, search: JobSearch<'_>) -> FoundJobs {
+    fn search_jobs(topic: &str, search: JobSearch<'_>) -> FoundJobs {
         search_jobs(topic, search)
     }
 
     /// One request of `search_jobs`, for the broker's web page.
     #[doc(hidden)]
-    fn search_jobs_from(topic: Option<&str>, from: Position, search: &JobSearch<'_>) -> Searched {
+    fn search_jobs_from(topic: &str, from: Position, search: &JobSearch<'_>) -> Searched {
         search_from(topic, from, search)
     }
 }
@@ -97,12 +97,12 @@ pub struct Searched {
 }
 
 impl<T: Transport> Session<T> {
-    pub(crate) async fn search_jobs(&mut self, topic: Option<&str>, search: JobSearch<'_>) -> Result<FoundJobs, Error> {
+    pub(crate) async fn search_jobs(&mut self, topic: &str, search: JobSearch<'_>) -> Result<FoundJobs, Error> {
         if search.key.is_none() && search.id.is_none() {
             return Err(Error::Request("a search for jobs needs a key or an id".to_owned()));
         }
         let mut jobs = FoundJobs::default();
-        for partition in self.partition_list(topic.unwrap_or(DEFAULT_TOPIC)).await? {
+        for partition in self.partitions(topic).await? {
             let (mut newest, mut newest_retries) = (VecDeque::new(), VecDeque::new());
             let mut from = Position::new(partition.index, 0);
             loop {
@@ -127,17 +127,12 @@ impl<T: Transport> Session<T> {
         Ok(jobs)
     }
 
-    async fn search_from(
-        &mut self,
-        topic: Option<&str>,
-        from: Position,
-        search: &JobSearch<'_>,
-    ) -> Result<Searched, Error> {
+    async fn search_from(&mut self, topic: &str, from: Position, search: &JobSearch<'_>) -> Result<Searched, Error> {
         let (from, id) = (from.to_string(), search.id.map(id_word));
         let mut words = vec![Word::Text(&from)];
         words.extend(search.key.map(|key| Word::Bytes("key", key)));
         words.extend(id.as_deref().map(Word::Text));
-        let mut lines = self.list("JOB", topic, &words, "SEARCHED ", searched).await?;
+        let mut lines = self.list("JOB", Some(topic), &words, "SEARCHED ", searched).await?;
         lines.pop().ok_or_else(|| unexpected("SEARCHED", b"END 0"))
     }
 }

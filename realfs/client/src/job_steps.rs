@@ -23,7 +23,7 @@ pub struct JobStep {
     pub state: JobState,
     /// When it was published, in milliseconds since 1970. `None`: it is no longer in the log.
     pub time_ms: Option<i64>,
-    /// The text of its id. This, and all details of a job that is done, need `enable_job_details`.
+    /// The text of its id.
     pub id_text: Option<String>,
     /// When it is due if it is scheduled, or when it has failed or was done, in milliseconds since 1970.
     pub at_ms: Option<i64>,
@@ -97,11 +97,29 @@ impl JobState {
     }
 }
 
+/// How `job` names a job.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum JobName<'a> {
+    /// By where it is.
+    Position(Position),
+    /// By the id with which it was published: a text, or two numbers such as `7:1200`.
+    Id(&'a str),
+}
+
+impl JobName<'_> {
+    fn word(self) -> String {
+        match self {
+            JobName::Position(position) => position.to_string(),
+            JobName::Id(id) => id_word(id),
+        }
+    }
+}
+
 /// A job that was confirmed lately.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct DoneJob {
-    /// Its name. The partition is always 0 unless [`Client::has_partitions`](crate::Client::has_partitions).
+    /// Its name.
     pub position: Position,
     /// When it was confirmed, in milliseconds since 1970.
     pub at_ms: i64,
@@ -116,33 +134,29 @@ pub struct DoneJob {
 requests! {
     /// The latest jobs that a work queue has confirmed, the newest first. The broker keeps up to 1,000 for each
     /// partition, until it restarts.
-    fn done(topic: Option<&str>, queue: &str, max: u64) -> Vec<DoneJob> {
+    fn done(topic: &str, queue: &str, max: u64) -> Vec<DoneJob> {
         done_jobs(topic, queue, max)
     }
 
-    /// What has become of the job at this position, queue by queue.
-    fn job(topic: Option<&str>, job: Position) -> Vec<JobStep> {
-        job_steps(topic, &job.to_string())
-    }
-
-    /// The same for the job that was published with this id: a text, or two numbers such as `7:1200`. It is empty if
-    /// the id has left the topic's dedup window. Then `search_jobs` finds the job.
-    fn job_with_id(topic: Option<&str>, id: &str) -> Vec<JobStep> {
-        job_steps(topic, &id_word(id))
+    /// What has become of a job, queue by queue. Name it by its position or its id. The result is empty if the id has
+    /// left the topic's dedup window. Then `search_jobs` finds the job.
+    fn job(topic: &str, job: JobName<'_>) -> Vec<JobStep> {
+        job_steps(topic, &job.word())
     }
 }
 
 impl<T: Transport> Session<T> {
-    async fn done_jobs(&mut self, topic: Option<&str>, queue: &str, max: u64) -> Result<Vec<DoneJob>, Error> {
-        let mut jobs = self.list("DONE", topic, &[Word::Name(queue), Word::Number(max)], "DONE ", done_job).await?;
+    async fn done_jobs(&mut self, topic: &str, queue: &str, max: u64) -> Result<Vec<DoneJob>, Error> {
+        let mut jobs =
+            self.list("DONE", Some(topic), &[Word::Name(queue), Word::Number(max)], "DONE ", done_job).await?;
         // Each partition has listed its own.
         jobs.sort_by_key(|job| Reverse(job.at_ms));
         jobs.truncate(max.try_into().unwrap_or(usize::MAX));
         Ok(jobs)
     }
 
-    pub(crate) async fn job_steps(&mut self, topic: Option<&str>, job: &str) -> Result<Vec<JobStep>, Error> {
-        self.list("JOB", topic, &[Word::Text(job)], "JOB ", step).await
+    pub(crate) async fn job_steps(&mut self, topic: &str, job: &str) -> Result<Vec<JobStep>, Error> {
+        self.list("JOB", Some(topic), &[Word::Text(job)], "JOB ", step).await
     }
 }
 

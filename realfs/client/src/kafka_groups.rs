@@ -1,7 +1,7 @@
 //! Lists, resets and deletes the consumer groups of Kafka's clients.
 
 use crate::client::requests;
-use crate::error::{Code, Error};
+use crate::error::Error;
 use crate::place::SeekTo;
 use crate::position::Position;
 use crate::session::Session;
@@ -73,28 +73,28 @@ pub struct KafkaOffset {
 }
 
 requests! {
-    /// All of Kafka's groups that the user may see. A broker that is too old to list them returns none.
+    /// All of Kafka's groups that the user may see.
     fn kafka_groups() -> Vec<KafkaGroup> {
-        kafka_groups(None)
+        list_kafka_groups(None, &[])
     }
 
     /// As `kafka_groups`, but only the groups, assignments and offsets of one topic or partition.
     fn kafka_groups_of(topic: &str) -> Vec<KafkaGroup> {
-        kafka_groups(Some(topic))
+        list_kafka_groups(Some(topic), &[])
     }
 
-    /// One of Kafka's groups. Fails with [`Code::NoGroup`] if it has neither members nor commits.
+    /// One of Kafka's groups. Fails with [`Code::NoGroup`](crate::Code::NoGroup) if it has neither members nor commits.
     fn kafka_group(group: &str) -> KafkaGroup {
         kafka_group(group)
     }
 
-    /// The members of a share group, without their partitions. Fails with [`Code::NoGroup`] if it is none.
+    /// The members of a share group, without their partitions. Fails with [`Code::NoGroup`](crate::Code::NoGroup) if it is none.
     fn share_group_members(group: &str) -> Vec<KafkaMember> {
         share_group_members(group)
     }
 
     /// Moves one of Kafka's groups in all partitions of a topic, or in none. Returns where it continues. Fails with
-    /// [`Code::GroupBusy`] while it has members. A time is compared with those that the producers have given.
+    /// [`Code::GroupBusy`](crate::Code::GroupBusy) while it has members. A time is compared with those that the producers have given.
     /// As with `seek`, a group that does not exist is created.
     fn reset_kafka_group(topic: &str, group: &str, to: SeekTo) -> Vec<Position> {
         ask("KAFKARESET", Some(topic), &[Word::Name(group), Word::Place(to)], "KAFKARESET ", positions)
@@ -105,7 +105,7 @@ requests! {
         reset_kafka_group_to(topic, group, to)
     }
 
-    /// Deletes one of Kafka's groups with its commits in all topics. Fails with [`Code::GroupBusy`] while it has
+    /// Deletes one of Kafka's groups with its commits in all topics. Fails with [`Code::GroupBusy`](crate::Code::GroupBusy) while it has
     /// members.
     fn delete_kafka_group(group: &str) -> () {
         ask("KAFKADELETE", None, &[Word::Name(group)], "KAFKADELETED", |_| Some(()))
@@ -113,13 +113,6 @@ requests! {
 }
 
 impl<T: Transport> Session<T> {
-    async fn kafka_groups(&mut self, topic: Option<&str>) -> Result<Vec<KafkaGroup>, Error> {
-        match self.list_kafka_groups(topic, &[]).await {
-            Err(error) if error.is(Code::BadRequest) => Ok(Vec::new()),
-            listed => listed,
-        }
-    }
-
     async fn kafka_group(&mut self, group: &str) -> Result<KafkaGroup, Error> {
         let mut groups = self.list_kafka_groups(None, &[Word::Name(group)]).await?;
         groups.pop().ok_or_else(|| unexpected("KAFKAGROUP", b"END 0"))

@@ -1,7 +1,7 @@
 //! Lists and aborts the open transactions of Kafka's producers.
 
 use crate::client::requests;
-use crate::error::{Code, Error};
+use crate::error::Error;
 use crate::session::Session;
 use crate::transport::Transport;
 use crate::wire::{Fields, Word, expect_reply, parse_number, parse_partition};
@@ -39,8 +39,7 @@ pub struct KafkaTransactionPartition {
 }
 
 requests! {
-    /// Kafka's open transactions that the user may see, sorted by id. A broker that is too old to have any returns
-    /// none.
+    /// Kafka's open transactions that the user may see, sorted by id.
     fn kafka_transactions() -> Vec<KafkaTransaction> {
         kafka_transactions(&[])
     }
@@ -66,10 +65,7 @@ impl<T: Transport> Session<T> {
                 Err(error) => Err(error),
             };
             if !self.is_starting(&reply, deadline).await {
-                return match reply {
-                    Err(error) if error.is(Code::BadRequest) => Ok(Vec::new()),
-                    listed => listed,
-                };
+                return reply;
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Lists the users that Kafka's tools have made.
 
 use crate::client::requests;
-use crate::error::{Code, Error};
+use crate::error::Error;
 use crate::session::Session;
 use crate::transport::Transport;
 use crate::wire::{Fields, expect_reply, parse_number};
@@ -37,7 +37,7 @@ pub struct KafkaAcl {
 }
 
 requests! {
-    /// The users that Kafka's tools have made, sorted by name. A broker that is too old to have any returns none.
+    /// The users that Kafka's tools have made, sorted by name.
     fn kafka_users() -> Vec<KafkaUser> {
         kafka_users()
     }
@@ -49,10 +49,7 @@ impl<T: Transport> Session<T> {
         loop {
             let reply = self.ask_kafka_users().await;
             if !self.is_starting(&reply, deadline).await {
-                return match reply {
-                    Err(error) if error.is(Code::BadRequest) => Ok(Vec::new()),
-                    listed => listed,
-                };
+                return reply;
             }
         }
     }

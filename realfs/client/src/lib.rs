@@ -5,19 +5,18 @@
 //!
 //! # Publish
 //!
-//! Each publish names a [`Level`]: how safe the message must be before the broker replies. `None` is the topic `default`.
+//! Each publish names a [`Level`]: how safe the message must be before the broker replies.
 //!
 //! ```no_run
 //! use plimsoll_client::{Client, Level, Options, Publication};
 //!
 //! let mut client = Client::connect("127.0.0.1:7717", Options::default())?;
-//! let receipt = client.store(Some("orders"), Level::Default, &Publication::new(b"order 17 paid"))?;
-//! println!("offset {} is {}", receipt.offset, receipt.level.as_str());
+//! let receipt = client.publish("orders", Level::Default, &Publication::new(b"order 17 paid"))?;
+//! println!("{} is {}", receipt.position, receipt.level.as_str());
 //! # Ok::<(), plimsoll_client::Error>(())
 //! ```
 //!
-//! [`Client::store`] succeeds only if the message has that level. [`Client::publish`] returns an [`Outcome`] instead, which you must check: it
-//! can be a refusal or a lost reply.
+//! [`Client::publish`] succeeds only if the message has that level.
 //!
 //! To publish fast, don't wait for each reply: send many messages with [`Client::publish_nowait`] and take the replies later
 //! with [`Client::recv_reply`], in the same order. [`Publisher`] does that, and sends again what a full queue refused.
@@ -28,25 +27,21 @@
 //! group continues after the last acknowledged message.
 //!
 //! ```no_run
-//! use plimsoll_client::{Client, Delivered, Options};
+//! use plimsoll_client::{Client, Delivered, Level, Options};
 //!
 //! let mut client = Client::connect("127.0.0.1:7717", Options::default())?;
 //! loop {
 //!     // At most 100 messages. Waits up to 30 seconds for the first one.
-//!     let batch = client.fetch(Some("orders"), "billing", 100, 30_000, false)?;
-//!     let mut last = None;
+//!     let batch = client.fetch("orders", "billing", 100, 30_000, false)?;
 //!     for delivered in batch.iter() {
 //!         match delivered {
-//!             Delivered::Message(message) => {
-//!                 println!("{}", String::from_utf8_lossy(message.value));
-//!                 last = Some(message.offset);
-//!             }
+//!             Delivered::Message(message) => println!("{}", String::from_utf8_lossy(message.value)),
 //!             // The broker removed these messages before this group had read them.
 //!             Delivered::Gap { first, next } => println!("offsets {first} to {} are gone", next - 1),
 //!         }
 //!     }
-//!     if let Some(offset) = last {
-//!         client.ack(Some("orders"), "billing", offset)?;
+//!     if let Some(last) = batch.last_position() {
+//!         client.ack("orders", "billing", last, Level::Default)?;
 //!     }
 //! }
 //! # #[allow(unreachable_code)]
@@ -62,7 +57,7 @@
 //! use plimsoll_client::Worker;
 //! # fn send_mail(_: &[u8]) -> std::io::Result<()> { Ok(()) }
 //!
-//! Worker::new("127.0.0.1:7717", Some("mails"), "send").concurrency(4).run(|job| {
+//! Worker::new("127.0.0.1:7717", "mails", "send").concurrency(4).run(|job| {
 //!     send_mail(&job.value)?;
 //!     Ok(())
 //! })?;
@@ -72,23 +67,23 @@
 //! These are the requests that it is made of:
 //!
 //! ```no_run
-//! use plimsoll_client::{Client, Delivered, Options};
+//! use plimsoll_client::{Client, Delivered, Level, Options};
 //! # fn send_mail(_: &[u8]) -> bool { true }
 //!
 //! let mut client = Client::connect("127.0.0.1:7717", Options::default())?;
 //! loop {
 //!     // One message, leased for 60 seconds. Waits up to 30 seconds for it.
-//!     let batch = client.reserve(Some("mails"), "send", 1, 30_000, 60_000, false)?;
+//!     let batch = client.reserve("mails", "send", 1, 30_000, 60_000, false)?;
 //!     let job = batch.iter().find_map(|delivered| match delivered {
-//!         Delivered::Message(message) => Some((message.offset, message.value.to_vec())),
+//!         Delivered::Message(message) => Some((message.position(), message.value.to_vec())),
 //!         Delivered::Gap { .. } => None,
 //!     });
-//!     let Some((offset, mail)) = job else { continue };
+//!     let Some((position, mail)) = job else { continue };
 //!     if send_mail(&mail) {
-//!         client.confirm(Some("mails"), "send", &[offset])?;
+//!         client.confirm("mails", "send", &[position], Level::Default)?;
 //!     } else {
 //!         // Another consumer can reserve it in 5 seconds.
-//!         client.abort(Some("mails"), "send", offset, 5_000)?;
+//!         client.abort("mails", "send", position, 5_000, "not sent")?;
 //!     }
 //! }
 //! # #[allow(unreachable_code)]
@@ -102,10 +97,10 @@
 //!
 //! ```no_run
 //! use plimsoll_client::{Client, Level, Options, Publication, Transaction};
-//! # let (mut client, offset) = (Client::connect("127.0.0.1:7717", Options::default())?, 0);
+//! # let (mut client, position) = (Client::connect("127.0.0.1:7717", Options::default())?, plimsoll_client::Position::new(0, 0));
 //!
 //! let mut transaction = Transaction::new();
-//! transaction.publish(Some("invoices"), &Publication::new(b"invoice 17")).confirm(Some("orders"), "billing", &[offset]);
+//! transaction.publish("invoices", &Publication::new(b"invoice 17")).confirm("orders", "billing", &[position]);
 //! let committed = client.commit(Level::Default, &transaction)?;
 //! println!("the invoice has offset {}", committed.results[0]);
 //! # Ok::<(), plimsoll_client::Error>(())
@@ -113,14 +108,12 @@
 //!
 //! # Partitions
 //!
-//! After [`Client::with_partitions`], the name of a topic covers all its partitions, and a [`Position`] names a
-//! message: see [`Client::ack_position`], [`Client::confirm_jobs`] and [`Client::cancel_jobs`]. Without it, a consumer
-//! must name one partition, such as `orders#2`. A [`Worker`] needs no such call.
+//! The name of a topic covers all its partitions, also those that are added later. A [`Position`] names a message.
 //!
 //! # When the connection is lost
 //!
-//! A request whose reply was lost may have been carried out or not. The client reports that ([`Outcome::Unknown`],
-//! [`Error::is_indeterminate`]), and only `store` and `commit` repeat it, if it has an id. The next request connects again;
+//! A request whose reply was lost may have been carried out or not. The client reports that
+//! ([`Error::is_indeterminate`]), and only `publish` and `commit` repeat it, if it has an id. The next request connects again;
 //! [`Options::reconnect_for`] says for how long it tries. While connections are lost without a successful request, as behind a proxy
 //! whose broker is down, the time between them doubles from 20 ms to 2 s.
 //!
@@ -143,10 +136,11 @@
 //!
 //! # Why a request was refused
 //!
-//! Decide by [`Error::is`] and [`Error::known_cause`], and never by a sentence. [`Client::with_causes`] makes the
-//! broker name each [`Cause`].
+//! Decide by [`Error::is`] and [`Error::known_cause`], and never by a sentence.
 //!
-//! # When the broker is newer than the client
+//! # When the broker has another version
+//!
+//! A broker before 0.8.0 is refused with [`Error::OldBroker`]. With a newer one than the client:
 //!
 //! - It may refuse a request with a code that this client doesn't know. [`BrokerError::known`] is then `None`, and
 //!   [`BrokerError::code`] has the code as text. The request was refused all the same.
@@ -158,13 +152,9 @@
 //! `tokio` (off by default) adds `AsyncClient` and `Worker::run_async`.
 //!
 //! `tls` (off by default) adds `Options::tls`, for connections that are encrypted with TLS.
-//!
-//! `raw-frames` (off by default) adds `Client::read_raw`, which receives and checks frames as they are stored on disk. It
-//! compiles the broker's core.
 
 mod admin;
 mod backoff;
-mod by_position;
 mod cause;
 mod client;
 mod commit;
@@ -172,6 +162,7 @@ mod connection;
 mod consume;
 mod error;
 mod failover;
+mod features;
 mod history;
 mod in_flight;
 mod job_ids;
@@ -191,14 +182,12 @@ mod position;
 mod publish;
 mod publisher;
 mod queue;
-#[cfg(feature = "raw-frames")]
 mod raw;
 mod read_logs;
 mod resume;
 mod schedules;
 mod session;
 mod socket;
-mod store;
 #[cfg(test)]
 mod tests;
 #[cfg(feature = "tls")]
@@ -215,15 +204,18 @@ pub use cause::Cause;
 pub use client::AsyncClient;
 pub use client::Client;
 pub use commit::Committed;
+pub use consume::Acknowledged;
 pub use error::{BrokerError, Code, Error};
 pub use failover::addresses;
+#[doc(hidden)]
+pub use features::Features;
 #[doc(hidden)]
 pub use job_ids::current_positions;
 #[doc(hidden)]
 pub use job_search::Searched;
 pub use job_search::{FoundJobs, JobSearch};
-pub use job_steps::{DoneJob, JobState, JobStep};
-pub use jobs::{Failed, Redriven, Waiting};
+pub use job_steps::{DoneJob, JobName, JobState, JobStep};
+pub use jobs::{Failed, FailedPage, Redriven, Waiting};
 pub use kafka_groups::{KAFKA_GROUP_PREFIX, KafkaAssignment, KafkaGroup, KafkaMember, KafkaOffset};
 pub use kafka_transactions::{KafkaTransaction, KafkaTransactionPartition};
 pub use kafka_users::{KafkaAcl, KafkaUser};
@@ -233,16 +225,13 @@ pub use options::Options;
 pub use partitions::Partition;
 pub use place::SeekTo;
 pub use position::{ParsePositionError, Position};
-pub use publish::Outcome;
 pub use publisher::{Publisher, Summary};
 pub use queue::{PendingState, PendingStatus, QueueStatus, Unconfirmed, WorkerStatus};
-#[cfg(feature = "raw-frames")]
 pub use raw::RawFrames;
 pub use schedules::{NextRun, Recurring, Schedule, ScheduleMessage};
 pub use socket::Socket;
-pub use store::Receipt;
 pub use transaction::Transaction;
-pub use wire::{Batch, Delivered, Due, Job, Message, Nulls, Publication};
+pub use wire::{Batch, Delivered, Due, Id, Message, Nulls, Publication, Receipt};
 #[doc(hidden)]
 pub use worker::policy as worker_policy;
 pub use worker::{Delivery, HandlerError, Notice, Reject, Stopper, Worker};

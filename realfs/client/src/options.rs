@@ -1,6 +1,7 @@
 //! The options of a connection.
 
 use crate::error::Error;
+use crate::features::Features;
 use crate::login::Login;
 #[cfg(feature = "tls")]
 use crate::tls::Tls;
@@ -29,6 +30,9 @@ pub struct Options {
     /// The name under which the client consumes. What it has reserved, and the groups that it holds, then stay with the name when the
     /// connection is lost. Two consumers that run at the same time need two names. Default: no name.
     pub consumer: Option<String>,
+    /// For the broker's own tools.
+    #[doc(hidden)]
+    pub features: Features,
     /// Encrypts the connection. A Unix socket is never encrypted. Default: no encryption.
     #[cfg(feature = "tls")]
     pub tls: Option<Tls>,
@@ -45,6 +49,7 @@ impl Default for Options {
             login: None,
             insecure: false,
             consumer: None,
+            features: Features::All,
             #[cfg(feature = "tls")]
             tls: None,
         }

@@ -1,10 +1,12 @@
 //! Places in a log.
 
-/// A place in a log.
+use crate::position::Position;
+
+/// A place in one partition, or in all of them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SeekTo {
-    /// This offset.
-    Offset(u64),
+    /// This position, in its partition alone.
+    Position(Position),
     /// The first message that is still there.
     Start,
     /// After the last message that is durable now.

@@ -7,18 +7,38 @@ use std::str::FromStr;
 /// Where a message is in its topic, written `<partition>:<offset>`. It is the name of a job, also after the job has
 /// failed. A topic with one partition has partition 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-#[non_exhaustive]
 pub struct Position {
     /// The index of the partition.
     pub partition: u32,
     /// The offset in that partition.
     pub offset: u64,
+    /// See [`Position::bare`].
+    is_bare: bool,
 }
 
 impl Position {
     /// The position of this offset in this partition.
     pub const fn new(partition: u32, offset: u64) -> Position {
-        Position { partition, offset }
+        Position { partition, offset, is_bare: false }
+    }
+
+    /// An offset in the log that has just the name which the request gives as its topic, such as `orders#2`. The
+    /// broker refuses it for a topic with several partitions, so prefer the position of a message.
+    ///
+    /// A message of the log `<topic>.dead` has such a position. If the topic grows, `<topic>#0.dead` has index 0 too,
+    /// and the text of a position can't tell the two apart.
+    pub const fn bare(offset: u64) -> Position {
+        Position { partition: 0, offset, is_bare: true }
+    }
+
+    /// Whether it is a [bare offset](Position::bare).
+    pub const fn is_bare(self) -> bool {
+        self.is_bare
+    }
+
+    /// Another offset in the same log.
+    pub const fn with_offset(self, offset: u64) -> Position {
+        Position { offset, ..self }
     }
 }
 
@@ -56,9 +76,9 @@ fn parse(text: &str) -> Option<Position> {
 
 /// Groups positions for requests that take those of only one partition. The lowest partition comes first.
 pub(crate) fn by_partition(positions: &[Position]) -> Vec<Vec<Position>> {
-    let mut groups: BTreeMap<u32, Vec<Position>> = BTreeMap::new();
+    let mut groups: BTreeMap<Position, Vec<Position>> = BTreeMap::new();
     for position in positions {
-        groups.entry(position.partition).or_default().push(*position);
+        groups.entry(position.with_offset(0)).or_default().push(*position);
     }
     groups.into_values().collect()
 }

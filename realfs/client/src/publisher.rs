@@ -4,11 +4,7 @@ use crate::client::Client;
 use crate::error::{Code, Error};
 use crate::level::Level;
 use crate::position::Position;
-use crate::publish::Outcome;
-use crate::wire::{
-    BatchHead, Id, Job, Nulls, Publication, append_batch, append_to_batch, encode_job_with_nulls,
-    encode_publish_with_nulls,
-};
+use crate::wire::{BatchHead, Id, Publication, Receipt, append_batch, append_to_batch, encode_publish};
 use std::collections::VecDeque;
 use std::num::NonZeroU32;
 use std::thread;
@@ -26,7 +22,7 @@ use std::time::{Duration, Instant};
 /// dropped still sends its requests and waits for the replies, but discards an incomplete batch and can't report failures.
 pub struct Publisher {
     client: Client,
-    topic: Option<String>,
+    topic: String,
     level: Level,
     window: usize,
     retry: bool,
@@ -74,11 +70,7 @@ struct Gathered {
 pub struct Summary {
     /// Messages that were stored, now or earlier: this includes [`Summary::duplicates`].
     pub stored: u64,
-    /// The offset of the first of them.
-    pub first_offset: Option<u64>,
-    /// The offset of the last of them.
-    pub last_offset: Option<u64>,
-    /// The position of the first of them. `None` unless [`Client::has_partitions`].
+    /// The position of the first of them.
     pub first_position: Option<Position>,
     /// The same for the last of them.
     pub last_position: Option<Position>,
@@ -99,10 +91,6 @@ pub struct Summary {
     /// Of `stored`: messages whose id the topic already had, so that it stored nothing. Up to [`Summary::repeated`] of them are this publisher's own
     /// repetitions.
     pub duplicates: u64,
-    /// Of `stored`: messages with an id, where the broker is too old to tell whether they are duplicates.
-    pub possible_duplicates: u64,
-    /// Of `stored`: messages that are less safe than was asked for.
-    pub below_level: u64,
     /// Messages that waited in a batch that was never sent.
     pub unsent: u64,
 }
@@ -114,13 +102,13 @@ const QUEUE_FULL_PAUSE: Duration = Duration::from_millis(5);
 
 impl Publisher {
     /// A publisher without batches and ids. `window` is at least 1.
-    pub fn new(mut client: Client, topic: Option<&str>, level: Level, window: usize, retry: bool) -> Publisher {
+    pub fn new(mut client: Client, topic: &str, level: Level, window: usize, retry: bool) -> Publisher {
         // Another broker may lack the earlier messages. Without `retry` the caller expects an error then.
         client.0.replaces_closed &= retry || !client.0.fails_over;
         Publisher {
             failovers: client.0.failovers,
             client: if retry { client.with_failover() } else { client },
-            topic: topic.map(str::to_owned),
+            topic: topic.to_owned(),
             level,
             window: window.max(1),
             retry,
@@ -155,25 +143,20 @@ impl Publisher {
         self
     }
 
-    /// Gives each message this [priority](Job::priority).
+    /// Gives each message at least this [priority](Publication::priority).
     pub fn with_priority(mut self, priority: u32) -> Publisher {
         self.priority = priority;
         self
     }
 
-    /// Collects the offset of each stored message (or batch), for [`Publisher::take_receipts`].
+    /// Collects the position of each stored message (or batch), for [`Publisher::take_receipts`].
     pub fn with_receipts(mut self) -> Publisher {
         self.receipts = Some(Vec::new());
         self
     }
 
-    /// The label and the offset of each message that was stored since the last call. Needs [`Publisher::with_receipts`].
-    pub fn take_receipts(&mut self) -> Vec<(u64, u64)> {
-        self.take_positions().into_iter().map(|(label, position)| (label, position.offset)).collect()
-    }
-
-    /// As [`Publisher::take_receipts`], with the partition of each. That is 0 unless [`Client::has_partitions`].
-    pub fn take_positions(&mut self) -> Vec<(u64, Position)> {
+    /// The label and the position of each message that was stored since the last call. Needs [`Publisher::with_receipts`].
+    pub fn take_receipts(&mut self) -> Vec<(u64, Position)> {
         self.receipts.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
@@ -198,7 +181,25 @@ impl Publisher {
     /// The message was not sent. The reason may be an earlier message: [`Error::Broker`] if the broker refused it, an error that
     /// [`Error::is_indeterminate`] if its reply was lost. Then call [`Publisher::finish`], which reports on all messages.
     pub fn push(&mut self, message: &Publication<'_>) -> Result<(), Error> {
-        self.push_with_nulls(message, Nulls::NONE)
+        if let Some(batch) = &self.batch {
+            if message.has_attributes() || message.id.is_some() || message.priority > 0 {
+                return Err(Error::Request(
+                    "the messages of a batch have no key, headers, time, priority or id of their own".into(),
+                ));
+            }
+            if batch.count > 0 && batch.body.len() + 4 + message.value.len() > batch.bytes_max {
+                self.send_batch()?;
+            }
+        }
+        if let Some(batch) = &mut self.batch {
+            append_to_batch(&mut batch.body, message.value);
+            batch.count += 1;
+            return if batch.count < batch.count_max { Ok(()) } else { self.send_batch() };
+        }
+        let mut bytes = self.next_request()?;
+        let (id, priority) = (self.next_id()?.map(Id::Numbers).or(message.id), message.priority.max(self.priority));
+        encode_publish(&mut bytes, &self.topic, self.level, &Publication { id, priority, ..*message })?;
+        self.send(Request { bytes, count: 1, label: self.label, is_repeated: false })
     }
 
     /// As [`Publisher::push`], for a request of `count` messages that was made with [`wire`](crate::wire), with the
@@ -215,38 +216,8 @@ impl Publisher {
 
     /// For the requests of [`Publisher::push_encoded`].
     #[doc(hidden)]
-    pub fn topic(&self) -> Option<&str> {
-        self.topic.as_deref()
-    }
-
-    /// As [`Publisher::push`], for a message with null parts.
-    ///
-    /// # Errors
-    /// As [`Publisher::push`].
-    pub fn push_with_nulls(&mut self, message: &Publication<'_>, nulls: &Nulls) -> Result<(), Error> {
-        if let Some(batch) = &self.batch {
-            if message.key.is_some() || !message.headers.is_empty() || message.id.is_some() || !nulls.is_empty() {
-                return Err(Error::Request("the messages of a batch have no key, headers or id of their own".into()));
-            }
-            if batch.count > 0 && batch.body.len() + 4 + message.value.len() > batch.bytes_max {
-                self.send_batch()?;
-            }
-        }
-        if let Some(batch) = &mut self.batch {
-            append_to_batch(&mut batch.body, message.value);
-            batch.count += 1;
-            return if batch.count < batch.count_max { Ok(()) } else { self.send_batch() };
-        }
-        let mut bytes = self.next_request()?;
-        let id = self.next_id()?.or(message.id);
-        let (topic, message) = (self.topic.as_deref(), Publication { id, ..*message });
-        match self.priority {
-            0 => encode_publish_with_nulls(&mut bytes, topic, self.level, &message, nulls)?,
-            priority => {
-                encode_job_with_nulls(&mut bytes, topic, self.level, &Job::from(message).priority(priority), nulls)?
-            }
-        }
-        self.send(Request { bytes, count: 1, label: self.label, is_repeated: false })
+    pub fn topic(&self) -> &str {
+        &self.topic
     }
 
     /// Sends the batch, if it has messages.
@@ -259,7 +230,7 @@ impl Publisher {
         let batch = self.batch.as_mut().expect("it has messages");
         let head =
             BatchHead { id: id.map(Id::Numbers), count: batch.count, priority: self.priority, has_attributes: false };
-        append_batch(&mut bytes, self.topic.as_deref(), self.level, head, &batch.body)?;
+        append_batch(&mut bytes, &self.topic, self.level, head, &batch.body)?;
         let count = u64::from(std::mem::take(&mut batch.count));
         batch.body.clear();
         self.send(Request { bytes, count, label: self.label, is_repeated: false })
@@ -307,8 +278,8 @@ impl Publisher {
         self.pending.iter().map(|request| request.count as usize).sum::<usize>() + gathered
     }
 
-    /// Waits for the requests in flight. Returns what happened to all messages, and the first error. Check [`Summary::duplicates`] and
-    /// [`Summary::below_level`] too: they are not errors.
+    /// Waits for the requests in flight. Returns what happened to all messages, and the first error. Check [`Summary::duplicates`]
+    /// too: they are not errors.
     ///
     /// An incomplete batch is an error, unless [`Publisher::settle`] has sent it. Your input may have failed, and in a second run the complete
     /// batch would count as a duplicate of this one.
@@ -347,16 +318,16 @@ impl Publisher {
         let request = self.pending.pop_front().expect("each reply belongs to a request");
         let (count, is_repeated) = (request.count, request.is_repeated);
         match outcome {
-            Outcome::Unknown if self.retry => {
+            Err(error) if error.is_indeterminate() && self.retry => {
                 self.summary.repeated += count;
                 self.send(Request { is_repeated: true, ..request }).inspect_err(|_| self.summary.unknown += count)
             }
-            Outcome::Refused(error)
-                if matches!(error.known(), Some(Code::QueueFull | Code::OverMemory | Code::Starting)) =>
+            Err(error)
+                if [Code::QueueFull, Code::OverMemory, Code::Starting].into_iter().any(|code| error.is(code)) =>
             {
                 let since = *self.full_since.get_or_insert_with(Instant::now);
                 if since.elapsed() > QUEUE_FULL_PATIENCE {
-                    return self.count(request, Outcome::Refused(error));
+                    return self.count(request, Err(error));
                 }
                 self.summary.queue_full += 1;
                 if !self.client.has_reply() {
@@ -378,49 +349,35 @@ impl Publisher {
     }
 
     /// Counts the outcome of a request.
-    fn count(&mut self, request: Request, outcome: Outcome) -> Result<(), Error> {
+    fn count(&mut self, request: Request, outcome: Result<Receipt, Error>) -> Result<(), Error> {
         let Request { bytes, count, label, is_repeated } = request;
         self.spare.push(bytes);
         let summary = &mut self.summary;
         match outcome {
-            Outcome::Stored { offset, level } => {
+            Ok(Receipt { position, level, duplicate }) => {
                 self.full_since = None;
                 if std::mem::replace(&mut self.failovers, self.client.0.failovers) != self.failovers {
                     summary.before_failover = self.unreplicated;
                 }
                 self.unreplicated += if level < Level::Replicated { count } else { 0 };
-                let partition = self.client.last_partition();
                 if let Some(receipts) = &mut self.receipts {
-                    receipts.push((label, Position::new(partition.unwrap_or(0), offset)));
+                    receipts.push((label, position));
                 }
                 summary.stored += count;
-                match self.client.was_duplicate() {
-                    Some(true) => summary.duplicates += count,
-                    Some(false) => {}
-                    None => summary.possible_duplicates += count,
-                }
-                summary.below_level += if level < self.level.least() { count } else { 0 };
-                summary.first_offset.get_or_insert(offset);
-                summary.last_offset = Some(offset + count - 1);
-                if let Some(partition) = partition {
-                    summary.first_position.get_or_insert(Position::new(partition, offset));
-                    summary.last_position = Some(Position::new(partition, offset + count - 1));
-                }
+                summary.duplicates += if duplicate { count } else { 0 };
+                summary.first_position.get_or_insert(position);
+                summary.last_position = Some(position.with_offset(position.offset + count - 1));
                 summary.level = Some(summary.level.map_or(level, |least| least.min(level)));
                 Ok(())
             }
-            Outcome::Refused(error) if is_repeated || error.may_have_taken_effect() => {
-                summary.unknown += count;
-                Err(Error::Broker(error))
-            }
-            Outcome::Refused(error) => {
+            Err(Error::Broker(error)) if !is_repeated && !error.may_have_taken_effect() => {
                 summary.refused += count;
                 summary.refused_label.get_or_insert(label);
                 Err(Error::Broker(error))
             }
-            Outcome::Unknown => {
+            Err(error) => {
                 summary.unknown += count;
-                Err(self.client.loss().expect("the outcome is unknown because a connection was lost").clone())
+                Err(error)
             }
         }
     }

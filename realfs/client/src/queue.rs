@@ -1,14 +1,13 @@
 //! Work queues: the broker leases each message to one consumer at a time.
 
 use crate::client::requests;
-use crate::error::Error;
-use crate::jobs::reason_word;
+use crate::error::{Code, Error};
 use crate::level::Level;
 use crate::place::SeekTo;
-use crate::position::Position;
+use crate::position::{Position, by_partition};
 use crate::session::Session;
 use crate::transport::Transport;
-use crate::wire::{Batch, Fields, Word, first_number, number_and_level, parse_number};
+use crate::wire::{Batch, Fields, Word, first_number, number_and_level};
 
 /// One work queue, in one partition.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -16,7 +15,7 @@ use crate::wire::{Batch, Fields, Word, first_number, number_and_level, parse_num
 pub struct QueueStatus {
     /// Its name.
     pub group: String,
-    /// Its partition. Always 0 unless [`Client::has_partitions`](crate::Client::has_partitions).
+    /// Its partition.
     pub partition: u32,
     /// All messages below this offset are confirmed.
     pub confirmed: u64,
@@ -48,11 +47,11 @@ pub struct QueueStatus {
     pub scheduled: u64,
     /// Messages that wait for another one of their key.
     pub blocked: u64,
-    /// How long the oldest running job has run, in milliseconds. This and `slow` need `enable_run_times`.
+    /// How long the oldest running job has run, in milliseconds.
     pub longest_ms: u64,
     /// The jobs that have run far longer than the others.
     pub slow: u64,
-    /// The jobs that were confirmed since the broker started. This and the rest need `enable_job_details`.
+    /// The jobs that were confirmed since the broker started.
     pub done: u64,
     /// The jobs that have failed ten times or more, and are still retried.
     pub failing: u64,
@@ -68,7 +67,7 @@ pub struct QueueStatus {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct PendingStatus {
-    /// Its partition. Always 0 unless [`Client::has_partitions`](crate::Client::has_partitions).
+    /// Its partition.
     pub partition: u32,
     /// Its offset.
     pub offset: u64,
@@ -80,8 +79,7 @@ pub struct PendingStatus {
     pub state: PendingState,
     /// The last reason that a consumer has given for a failure.
     pub error: Option<String>,
-    /// If a consumer has it: for how many milliseconds. Extending the lease does not change that. This and
-    /// `is_slow` need `enable_run_times`.
+    /// If a consumer has it: for how many milliseconds. Extending the lease does not change that.
     pub running_ms: Option<u64>,
     /// It has run far longer than the other jobs of its queue.
     pub is_slow: bool,
@@ -97,7 +95,7 @@ pub struct WorkerStatus {
     pub connection: u64,
     /// How many jobs it has.
     pub running: u64,
-    /// How many it still runs although it has lost them. This and `is_stuck` need `enable_job_details`.
+    /// How many it still runs although it has lost them.
     pub hung: u64,
     /// Such jobs hold every slot of its worker.
     pub is_stuck: bool,
@@ -143,23 +141,29 @@ pub enum Unconfirmed {
 
 requests! {
     /// Makes a work queue that delivers the messages from this place on. One that is there already stays as it is, so every consumer can call this when it
-    /// starts. Returns the first offset that the queue has not delivered.
+    /// starts. Returns the first position that the queue has not delivered, for each partition that has the queue.
     ///
     /// Without it, the first `reserve` makes a queue that begins with the first message. It fails with
-    /// [`Code::NoGroup`](crate::Code::NoGroup) instead if that queue was deleted, or would run finished jobs again.
-    fn open(topic: Option<&str>, group: &str, at: SeekTo) -> u64 {
-        ask("OPEN", topic, &[Word::Name(group), Word::Place(at)], "OPENED ", first_number)
+    /// [`Code::NoGroup`] instead if that queue was deleted, or would run finished jobs again.
+    fn open(topic: &str, queue: &str, at: SeekTo) -> Vec<Position> {
+        ask_at_place("OPEN", topic, Some(queue), at, "OPENED ")
+    }
+
+    /// Adds a work queue, with its settings, to the partitions that lack it. There it begins at `at`. Returns what
+    /// `open` does.
+    fn extend_queue(topic: &str, queue: &str, at: SeekTo) -> Vec<Position> {
+        ask_in_all("OPEN", topic, &[Word::Name(queue), Word::Place(at), Word::Text("extend")], "OPENED ")
     }
 
     /// Reserves again what was delivered and is not confirmed, from offset `from` on. With [`Unconfirmed::Own`] a consumer with a name gets back what it had
     /// when its connection was lost. With [`Unconfirmed::Idle`] it takes over what others have had for too long.
     /// Each message has its time, key, headers, id, and the number of its deliveries.
-    fn claim(topic: Option<&str>, group: &str, max: u64, which: Unconfirmed, lease_ms: u64, from: u64) -> Batch<'_> {
+    fn claim(topic: &str, queue: &str, max: u64, which: Unconfirmed, lease_ms: u64, from: u64) -> Batch<'_> {
         messages(
             "CLAIM",
-            topic,
+            Some(topic),
             &[
-                Word::Name(group),
+                Word::Name(queue),
                 Word::Number(max),
                 match which {
                     Unconfirmed::Own => Word::Text("own"),
@@ -179,131 +183,153 @@ requests! {
     }
 
     /// Reserves messages, at most `max`, for `lease_ms`, or if that is 0, for the queue's lease. If there is none, the
-    /// broker waits up to `wait_ms` for the first one.
+    /// broker waits up to `wait_ms` for the first one. The partitions take turns, and each batch is of one.
     /// With `meta` each message has its time, key, headers, id, and the number of its deliveries.
     ///
     /// No other consumer gets them until the lease ends. Confirm them or give them back on this same connection. When the
     /// connection is lost, the broker ends its leases. With [`Options::consumer`](crate::Options::consumer) they stay, and another
     /// connection can confirm them.
+    fn reserve(topic: &str, queue: &str, max: u64, wait_ms: u64, lease_ms: u64, meta: bool) -> Batch<'_> {
+        messages(
+            "RESERVE",
+            Some(topic),
+            &[
+                Word::Name(queue),
+                Word::Number(max),
+                Word::Number(wait_ms),
+                if lease_ms == 0 { Word::Text("default") } else { Word::Number(lease_ms) },
+                Word::Meta(meta),
+            ],
+            wait_ms,
+        )
+    }
+
+    /// Confirms that these jobs are done, so that the broker never hands them out again. Returns how safe that is.
     ///
-    /// After `with_partitions` the partitions take turns, and each batch is of one. Confirm it with `confirm_jobs`.
-    fn reserve(topic: Option<&str>, group: &str, max: u64, wait_ms: u64, lease_ms: u64, meta: bool) -> Batch<'_> {
-        reserve(topic, group, max, wait_ms, lease_ms, meta)
+    /// It sends a request for each partition. If this consumer has no lease for one of its jobs, none of them is
+    /// confirmed, but those of earlier partitions are. A [`Transaction`](crate::Transaction) confirms all or none.
+    fn confirm(topic: &str, queue: &str, jobs: &[Position], level: Level) -> Level {
+        confirm(topic, queue, jobs, level)
     }
 
-    /// Confirms that these messages are done. When this returns, that survives a power loss, and the broker never hands them out
-    /// again. If this consumer has no lease for one of them, none is confirmed.
-    fn confirm(topic: Option<&str>, group: &str, offsets: &[u64]) -> () {
+    /// Gives a job back. It can be reserved again after `delay_ms`, or if that is 0, as the queue's settings say. The
+    /// broker keeps 1,024 bytes of the reason, which may be empty.
+    fn abort(topic: &str, queue: &str, job: Position, delay_ms: u64, reason: &str) -> () {
         ask(
-            "CONFIRM",
-            topic,
-            &[Word::Name(group)].into_iter().chain(offsets.iter().copied().map(Word::Number)).collect::<Vec<_>>(),
-            "CONFIRMED ",
-            // An offset that was named twice counts once.
-            |rest| parse_number(rest).filter(|count| *count <= offsets.len() as u64).map(drop),
+            "ABORT",
+            Some(topic),
+            &with_reason(&[Word::Name(queue), Word::Position(job), Word::Number(delay_ms)], reason),
+            "ABORTED ",
+            is(job),
         )
     }
 
-    /// As `confirm`, but returns when the confirmation has reached this level. Returns the level that it has.
-    fn confirm_at(topic: Option<&str>, group: &str, offsets: &[u64], level: Level) -> Level {
+    /// Makes a reserved job a dead letter at once, without retries. When this returns, that survives a power loss.
+    fn reject(topic: &str, queue: &str, job: Position, reason: &str) -> () {
+        ask("REJECT", Some(topic), &with_reason(&[Word::Name(queue), Word::Position(job)], reason), "REJECTED ", is(job))
+    }
+
+    /// Lets a job run now that is scheduled, or waits for a retry. Returns false if it did not wait for a time.
+    fn promote(topic: &str, queue: &str, job: Position) -> bool {
         ask(
-            "CONFIRM",
-            topic,
-            &[Word::Name(group)]
-                .into_iter()
-                .chain(offsets.iter().copied().map(Word::Number))
-                .chain([Word::Text(level.as_str())])
-                .collect::<Vec<_>>(),
-            "CONFIRMED ",
-            |rest| number_and_level(rest, level).filter(|(count, _)| *count <= offsets.len() as u64).map(|(_, level)| level),
+            "PROMOTE",
+            Some(topic),
+            &[Word::Name(queue), Word::Position(job)],
+            "PROMOTED ",
+            |rest| first_number(rest).map(|count| count > 0),
         )
     }
 
-    /// Gives a message back. It can be reserved again after `delay_ms`, or if that is 0, as the queue's settings say.
-    fn abort(topic: Option<&str>, group: &str, offset: u64, delay_ms: u64) -> () {
-        ask("ABORT", topic, &[Word::Name(group), Word::Number(offset), Word::Number(delay_ms)], "ABORTED ", is(offset))
+    /// Takes jobs that no consumer has out of a work queue. Returns how many of them were still waiting. After an
+    /// error, call it again.
+    fn cancel(topic: &str, queue: &str, jobs: &[Position]) -> u64 {
+        cancel(topic, queue, jobs)
     }
 
-    /// Makes a reserved message a dead letter at once, without retries. When this returns, that survives a power loss.
-    fn reject(topic: Option<&str>, group: &str, offset: u64, reason: &str) -> () {
-        ask("REJECT", topic, &[Word::Name(group), Word::Number(offset), reason_word(reason)], "REJECTED ", is(offset))
-    }
-
-    /// Lets a message run now that is scheduled, or waits for a retry. Returns false if it did not wait for a time.
-    fn promote(topic: Option<&str>, group: &str, offset: u64) -> bool {
-        ask("PROMOTE", topic, &[Word::Name(group), Word::Number(offset)], "PROMOTED ", is_positive)
-    }
-
-    /// The consumers that have jobs of a work queue. After `enable_run_times` it also lists the idle slots of
-    /// workers, and other connections that have had a job.
-    fn workers(topic: Option<&str>, group: &str) -> Vec<WorkerStatus> {
-        workers(topic, group)
+    /// The consumers of a work queue: those that have jobs or have had one, and the idle slots of workers.
+    fn workers(topic: &str, queue: &str) -> Vec<WorkerStatus> {
+        workers(topic, queue)
     }
 
     /// Extends a lease: it now ends `lease_ms` from now.
-    fn extend(topic: Option<&str>, group: &str, offset: u64, lease_ms: u64) -> () {
-        ask("EXTEND", topic, &[Word::Name(group), Word::Number(offset), Word::Number(lease_ms)], "EXTENDED ", is(offset))
+    fn extend(topic: &str, queue: &str, job: Position, lease_ms: u64) -> () {
+        ask("EXTEND", Some(topic), &[Word::Name(queue), Word::Position(job), Word::Number(lease_ms)], "EXTENDED ", is(job))
     }
 
-    /// Ends another consumer's lease. The message can be reserved again at once.
-    fn steal(topic: Option<&str>, group: &str, offset: u64) -> () {
-        ask("STEAL", topic, &[Word::Name(group), Word::Number(offset)], "STOLEN ", is(offset))
+    /// Ends another consumer's lease. The job can be reserved again at once.
+    fn steal(topic: &str, queue: &str, job: Position) -> () {
+        ask("STEAL", Some(topic), &[Word::Name(queue), Word::Position(job)], "STOLEN ", is(job))
     }
 
-    /// The work queues of a topic.
-    fn queues(topic: Option<&str>) -> Vec<QueueStatus> {
-        list("QUEUES", topic, &[], "QUEUE ", queue)
+    /// The work queues of a topic, with an entry for each partition.
+    fn queues(topic: &str) -> Vec<QueueStatus> {
+        list("QUEUES", Some(topic), &[], "QUEUE ", queue)
     }
 
-    /// The messages of a work queue that were reserved at least once and are not confirmed, beginning with offset `from`, at most
-    /// `max`.
+    /// The jobs of a work queue that were reserved at least once and are not confirmed. `from` and `max` hold for each
+    /// partition, so page through each by its own name.
     ///
-    /// The broker limits the length of a reply. So fewer than `max` messages don't mean that these are all: ask again,
+    /// The broker limits the length of a reply. So fewer than `max` jobs don't mean that these are all: ask again,
     /// from after the last one, until the reply is empty.
-    ///
-    /// After `with_partitions`, `from` and `max` hold for each partition. So page through each by its own name.
-    fn pending(topic: Option<&str>, group: &str, from: u64, max: u64) -> Vec<PendingStatus> {
-        list("PENDING", topic, &[Word::Name(group), Word::Number(from), Word::Number(max)], "PENDING ", pending_message)
+    fn pending(topic: &str, queue: &str, from: u64, max: u64) -> Vec<PendingStatus> {
+        list("PENDING", Some(topic), &[Word::Name(queue), Word::Number(from), Word::Number(max)], "PENDING ", pending_message)
     }
 }
 
 impl<T: Transport> Session<T> {
-    async fn reserve(
-        &mut self,
-        topic: Option<&str>,
-        group: &str,
-        max: u64,
-        wait_ms: u64,
-        lease_ms: u64,
-        meta: bool,
-    ) -> Result<Batch<'_>, Error> {
-        self.ask_for_guarded_queues();
-        let lease = if lease_ms == 0 { Word::Text("default") } else { Word::Number(lease_ms) };
-        let words = [Word::Name(group), Word::Number(max), Word::Number(wait_ms), lease, Word::Meta(meta)];
-        self.messages("RESERVE", topic, &words, wait_ms).await
+    async fn confirm(&mut self, topic: &str, queue: &str, jobs: &[Position], requested: Level) -> Result<Level, Error> {
+        let mut levels = Vec::new();
+        for jobs in by_partition(jobs) {
+            let mut request = queue_and_jobs(queue, &jobs);
+            request.push(Word::Text(requested.as_str()));
+            let parse = |rest: &[u8]| number_and_level(rest, requested);
+            let (_, level) = self.ask("CONFIRM", Some(topic), &request, "CONFIRMED ", parse).await?;
+            levels.push(level);
+        }
+        Ok(levels.into_iter().min().unwrap_or(requested.least()))
     }
 
-    async fn workers(&mut self, topic: Option<&str>, group: &str) -> Result<Vec<WorkerStatus>, Error> {
+    async fn cancel(&mut self, topic: &str, queue: &str, jobs: &[Position]) -> Result<u64, Error> {
+        let (mut cancelled, mut not_replicated) = (0, None);
+        for jobs in by_partition(jobs) {
+            match self.ask("CANCEL", Some(topic), &queue_and_jobs(queue, &jobs), "CANCELLED ", first_number).await {
+                // The error says that the request has taken effect, so it must do that in all partitions.
+                Err(error) if error.is(Code::NotReplicated) => not_replicated = Some(error),
+                result => cancelled += result?,
+            }
+        }
+        not_replicated.map_or(Ok(cancelled), Err)
+    }
+
+    async fn workers(&mut self, topic: &str, queue: &str) -> Result<Vec<WorkerStatus>, Error> {
         let worker = |rest: &[u8]| {
             let fields = Fields(rest);
             let (connection, running) = (fields.number("connection")?, fields.number("reserved")?);
             let (hung, is_stuck) = (fields.number("hung").unwrap_or(0), fields.get("stuck").is_some());
             Some(WorkerStatus { name: fields.text("name")?, connection, running, hung, is_stuck })
         };
-        let mut workers = self.list("CONSUMERS", topic, &[Word::Name(group)], "CONSUMER ", worker).await?;
+        let mut workers = self.list("CONSUMERS", Some(topic), &[Word::Name(queue)], "CONSUMER ", worker).await?;
         // This one stands for the jobs that were given back.
         workers.retain(|worker| worker.name != "(none)" || worker.connection > 0);
         Ok(workers)
     }
 }
 
-pub(crate) fn is_positive(rest: &[u8]) -> Option<bool> {
-    first_number(rest).map(|count| count > 0)
+pub(crate) fn queue_and_jobs<'a>(queue: &'a str, jobs: &[Position]) -> Vec<Word<'a>> {
+    [Word::Name(queue)].into_iter().chain(jobs.iter().copied().map(Word::Position)).collect()
 }
 
-/// Accepts a reply that names this offset.
-fn is(offset: u64) -> impl Fn(&[u8]) -> Option<()> {
-    move |rest| (parse_number(rest)? == offset).then_some(())
+fn with_reason<'a>(words: &[Word<'a>], reason: &'a str) -> Vec<Word<'a>> {
+    let mut words = words.to_vec();
+    if !reason.is_empty() {
+        words.push(Word::Bytes("reason", &reason.as_bytes()[..reason.floor_char_boundary(1024)]));
+    }
+    words
+}
+
+/// Accepts a reply that names the offset of this job.
+fn is(job: Position) -> impl Fn(&[u8]) -> Option<()> {
+    move |rest| (first_number(rest)? == job.offset).then_some(())
 }
 
 fn queue(rest: &[u8]) -> Option<QueueStatus> {
@@ -320,10 +346,9 @@ fn queue(rest: &[u8]) -> Option<QueueStatus> {
         waiting: fields.number("waiting")?,
         journal_bytes: fields.number("journalBytes")?,
         journal_forces: fields.number("journalForces")?,
-        // Older brokers don't count them.
-        damaged: fields.number("damaged").unwrap_or(0),
-        pending: fields.number("pending").unwrap_or(0),
-        consumers: fields.number("consumers").unwrap_or(0),
+        damaged: fields.number("damaged")?,
+        pending: fields.number("pending")?,
+        consumers: fields.number("consumers")?,
         scheduled: fields.number("scheduled").unwrap_or(0),
         blocked: fields.number("blocked").unwrap_or(0),
         longest_ms: fields.number("longestMs").unwrap_or(0),
@@ -343,8 +368,7 @@ fn pending_message(rest: &[u8]) -> Option<PendingStatus> {
         partition: fields.partition()?,
         offset: first_number(rest)?,
         deliveries: u32::try_from(fields.number("deliveries")?).ok()?,
-        // Older brokers don't say it.
-        idle_ms: fields.number("idleMs").unwrap_or(0),
+        idle_ms: fields.number("idleMs")?,
         error: fields.text("error"),
         running_ms: fields.number("runningMs"),
         is_slow: fields.get("slow").is_some(),

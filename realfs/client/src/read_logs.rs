@@ -7,7 +7,7 @@ use crate::transport::Transport;
 use crate::wire::{Batch, Word, percent};
 
 requests! {
-    /// As `read_wait`, for 1 to 100 topics or partitions, each with its first offset. They share `max`, and
+    /// As `read`, for 1 to 100 topics or partitions, each with its first offset. They share `max`, and
     /// [`Batch::by_log`] separates them. Unlike `read`, it does not notice that a failover has changed a log.
     fn read_logs(from: &[(&str, u64)], max: u64, wait_ms: u64, meta: bool) -> Batch<'_> {
         read_logs(from, max, wait_ms, meta)

@@ -4,10 +4,9 @@ use crate::client::requests;
 use crate::error::Error;
 use crate::level::Level;
 use crate::position::Position;
-use crate::session::{DEFAULT_TOPIC, Session};
-use crate::store::Receipt;
+use crate::session::Session;
 use crate::transport::Transport;
-use crate::wire::{Fields, Word, parse_level, parse_number, percent, words};
+use crate::wire::{Fields, Receipt, Word, parse_receipt, percent, words};
 
 /// What [`Client::set_schedule`](crate::Client::set_schedule) is given: a job, and when to publish it.
 #[derive(Clone, Copy, Debug)]
@@ -110,7 +109,7 @@ pub struct NextRun {
 requests! {
     /// Creates or replaces a schedule. Setting the same again changes nothing, so a program can call this at each
     /// start, and after a lost reply. A paused schedule stays paused.
-    fn set_schedule(topic: Option<&str>, name: &str, recurring: &Recurring<'_>) -> Schedule {
+    fn set_schedule(topic: &str, name: &str, recurring: &Recurring<'_>) -> Schedule {
         set_schedule(topic, name, recurring)
     }
 
@@ -120,8 +119,8 @@ requests! {
     }
 
     /// The schedules of one topic, sorted by name.
-    fn schedules(topic: Option<&str>) -> Vec<Schedule> {
-        schedules(Some(topic.unwrap_or(DEFAULT_TOPIC)))
+    fn schedules(topic: &str) -> Vec<Schedule> {
+        schedules(Some(topic))
     }
 
     /// Up to 100 schedules, of one topic or with `None` of all, that come after this (topic, name). Ask again until the
@@ -132,34 +131,34 @@ requests! {
     }
 
     /// One schedule, if the topic has it.
-    fn schedule(topic: Option<&str>, name: &str) -> Option<Schedule> {
+    fn schedule(topic: &str, name: &str) -> Option<Schedule> {
         schedule(topic, name)
     }
 
     /// Stops the runs of a schedule.
-    fn pause_schedule(topic: Option<&str>, name: &str) -> Schedule {
+    fn pause_schedule(topic: &str, name: &str) -> Schedule {
         change_schedule(topic, &[Word::Name(name), Word::Text("pause")])
     }
 
     /// Lets it run again, from now on.
-    fn resume_schedule(topic: Option<&str>, name: &str) -> Schedule {
+    fn resume_schedule(topic: &str, name: &str) -> Schedule {
         change_schedule(topic, &[Word::Name(name), Word::Text("resume")])
     }
 
     /// Publishes its job now, even if it is paused. Its times stay as they are. If it skips overlaps and its previous
     /// job is unfinished, the error is `GroupBusy`.
-    fn run_schedule(topic: Option<&str>, name: &str) -> Receipt {
+    fn run_schedule(topic: &str, name: &str) -> Receipt {
         run_schedule(topic, name)
     }
 
     /// Deletes a schedule, and returns what it was. Its jobs stay.
-    fn delete_schedule(topic: Option<&str>, name: &str) -> Schedule {
+    fn delete_schedule(topic: &str, name: &str) -> Schedule {
         change_schedule(topic, &[Word::Name(name), Word::Text("delete")])
     }
 }
 
 impl<T: Transport> Session<T> {
-    async fn set_schedule(&mut self, topic: Option<&str>, name: &str, it: &Recurring<'_>) -> Result<Schedule, Error> {
+    async fn set_schedule(&mut self, topic: &str, name: &str, it: &Recurring<'_>) -> Result<Schedule, Error> {
         let priority = it.priority.to_string();
         let headers: Vec<String> = it.headers.iter().map(|(name, _)| header_word(name)).collect();
         let mut words = vec![
@@ -176,24 +175,18 @@ impl<T: Transport> Session<T> {
         self.change_schedule(topic, &words).await
     }
 
-    async fn change_schedule(&mut self, topic: Option<&str>, words: &[Word<'_>]) -> Result<Schedule, Error> {
-        let changed = self.list("SCHEDULE", topic, words, "SCHEDULE ", schedule).await?.pop();
+    async fn change_schedule(&mut self, topic: &str, words: &[Word<'_>]) -> Result<Schedule, Error> {
+        let changed = self.list("SCHEDULE", Some(topic), words, "SCHEDULE ", schedule).await?.pop();
         changed.ok_or_else(|| Error::Protocol("expected SCHEDULE, got \"END 0\"".into()))
     }
 
-    async fn run_schedule(&mut self, topic: Option<&str>, name: &str) -> Result<Receipt, Error> {
-        let has_partitions = self.has_partitions().await?;
-        let receipt = |rest: &[u8]| {
-            let mut words = words(rest);
-            let (offset, level) = (parse_number(words.next()?)?, parse_level(words.next()?, Level::Durable)?);
-            let partition = has_partitions.then_some(Fields(rest).partition()?);
-            Some(Receipt { partition, offset, level, duplicate: Some(false) })
-        };
-        self.ask("SCHEDULE", topic, &[Word::Name(name), Word::Text("run")], "OK ", receipt).await
+    async fn run_schedule(&mut self, topic: &str, name: &str) -> Result<Receipt, Error> {
+        let receipt = |rest: &[u8]| parse_receipt(rest, Level::Durable);
+        self.ask("SCHEDULE", Some(topic), &[Word::Name(name), Word::Text("run")], "OK ", receipt).await
     }
 
-    async fn schedule(&mut self, topic: Option<&str>, name: &str) -> Result<Option<Schedule>, Error> {
-        let (topic, name) = (topic.unwrap_or(DEFAULT_TOPIC), Word::Bytes("name", name.as_bytes()));
+    async fn schedule(&mut self, topic: &str, name: &str) -> Result<Option<Schedule>, Error> {
+        let name = Word::Bytes("name", name.as_bytes());
         Ok(self.list("SCHEDULES", Some(topic), &[name], "SCHEDULE ", schedule).await?.pop())
     }
 

@@ -7,6 +7,7 @@ use crate::failover;
 use crate::history::History;
 use crate::in_flight::InFlight;
 use crate::options::Options;
+use crate::position::Position;
 use crate::socket::{OpenError, Socket};
 use crate::transport::Transport;
 use crate::wire::{Batch, BatchParser, Progress, Word, encode_request, expect_reply, parse_number, unexpected};
@@ -19,7 +20,6 @@ use std::time::{Duration, Instant};
 const STARTING_PAUSE: Duration = Duration::from_millis(200);
 /// A longer wait for a starting broker is reported.
 const STARTING_SILENCE: Duration = Duration::from_secs(5);
-pub(crate) const DEFAULT_TOPIC: &str = "default";
 /// After a pause of this length the client checks its connection before it sends. A busy client saves that system call.
 const IDLE: Duration = Duration::from_millis(5);
 /// The requests that rely on what the broker keeps for a connection: a position, leases, a name or a snapshot.
@@ -37,16 +37,6 @@ pub(crate) struct Session<T> {
     pub(crate) fails_over: bool,
     /// A broker that halts or stops accepts connections until its process ends. So from now on even a single address is probed.
     has_met_an_ending_broker: bool,
-    /// Each connection asks the broker to name the causes of errors.
-    wants_causes: bool,
-    /// Each connection asks that the name of a topic covers all its partitions.
-    pub(crate) wants_partitions: bool,
-    /// Each connection asks how long jobs have run.
-    wants_run_times: bool,
-    /// Each connection asks for the texts of ids, and for what is known of jobs that are done or hang.
-    wants_job_details: bool,
-    /// Each connection asks that its reservations create no queue that repeats work.
-    wants_guarded_queues: bool,
     /// The request WORKER, with which each connection begins. Empty: none.
     introduction: Vec<u8>,
     /// Each connection tells the broker that it belongs to this worker.
@@ -63,7 +53,8 @@ pub(crate) struct Session<T> {
     pub(crate) backoff: Backoff,
     /// The earliest time for the next connection. It counts from the start of the last one, so one that has lasted is replaced at once.
     reconnect_at: Instant,
-    histories: BTreeMap<String, History>,
+    /// By the name of the topic, and the first position of the log.
+    histories: BTreeMap<(String, Position), History>,
     pub(crate) options: Options,
     /// `None` after it was lost. The next request connects again.
     pub(crate) connection: Option<Connection<T>>,
@@ -78,8 +69,7 @@ pub(crate) struct Session<T> {
     /// Such a connection was replaced. The next request in [`STATEFUL`] fails with this.
     unreported_loss: Option<Error>,
     pub(crate) publishes: InFlight,
-    /// Those of the last transaction. A released error has no field for them.
-    pub(crate) commit_partitions: Vec<u32>,
+    /// Why the last lost connection was lost.
     pub(crate) loss: Option<Error>,
     parser: BatchParser,
 }
@@ -93,11 +83,6 @@ impl<T: Transport> Session<T> {
             fails_over: addresses.len() > 1,
             addresses,
             has_met_an_ending_broker: false,
-            wants_causes: false,
-            wants_partitions: false,
-            wants_run_times: false,
-            wants_job_details: false,
-            wants_guarded_queues: false,
             introduction: Vec::new(),
             told_of_start: None,
             worker: None,
@@ -115,7 +100,6 @@ impl<T: Transport> Session<T> {
             has_state: false,
             unreported_loss: None,
             publishes: InFlight::default(),
-            commit_partitions: Vec::new(),
             loss: None,
             parser: BatchParser::default(),
         }
@@ -131,7 +115,11 @@ impl<T: Transport> Session<T> {
         let mut session = Session::new(address, false, options.clone());
         let name = address.to_owned();
         let socket = T::run(move || Socket::over(stream.into(), &name, &options)).await?;
-        session.connection = Some(session.connection_over(socket)?);
+        let mut connection = session.connection_over(socket)?;
+        if let Some(request) = session.options.features.request() {
+            connection.introduce(&request);
+        }
+        session.connection = Some(connection);
         Ok(session)
     }
 
@@ -139,59 +127,13 @@ impl<T: Transport> Session<T> {
         let transport = T::over(socket)
             .map_err(|error| Error::Connect { address: self.address.clone(), detail: error.to_string() })?;
         let mut connection = Connection::new(self.current_address(), transport);
-        if self.wants_causes {
-            connection.enable("causes");
-        }
-        if self.wants_partitions {
-            connection.enable("partitions");
-        }
-        if self.wants_run_times {
-            connection.enable("run-times");
-        }
-        if self.wants_job_details {
-            connection.enable("job-details");
-        }
-        if self.wants_guarded_queues {
-            connection.enable("guarded-queues");
-        }
         if let Some(worker) = self.worker {
-            connection.enable(&format!("worker={worker}"));
+            connection.introduce(&join_request(worker));
         }
         if !self.introduction.is_empty() {
             connection.introduce(&self.introduction);
         }
         Ok(connection)
-    }
-
-    pub(crate) fn ask_for_causes(&mut self) {
-        if !std::mem::replace(&mut self.wants_causes, true) {
-            self.enable("causes");
-        }
-    }
-
-    pub(crate) fn ask_for_partitions(&mut self) {
-        if !std::mem::replace(&mut self.wants_partitions, true) {
-            self.enable("partitions");
-        }
-    }
-
-    pub(crate) fn ask_for_run_times(&mut self) {
-        if !std::mem::replace(&mut self.wants_run_times, true) {
-            self.enable("run-times");
-        }
-    }
-
-    pub(crate) fn ask_for_job_details(&mut self) {
-        if !std::mem::replace(&mut self.wants_job_details, true) {
-            self.enable("job-details");
-        }
-    }
-
-    /// The reservations of a worker's slot create no queue at all.
-    pub(crate) fn ask_for_guarded_queues(&mut self) {
-        if self.worker.is_none() && !std::mem::replace(&mut self.wants_guarded_queues, true) {
-            self.enable("guarded-queues");
-        }
     }
 
     pub(crate) fn introduce_worker(&mut self, terms: &WorkerTerms<'_>) {
@@ -206,12 +148,8 @@ impl<T: Transport> Session<T> {
 
     pub(crate) fn join_worker(&mut self, worker: u64) {
         self.worker = Some(worker);
-        self.enable(&format!("worker={worker}"));
-    }
-
-    fn enable(&mut self, feature: &str) {
         if let Some(connection) = self.idle_connection() {
-            connection.enable(feature);
+            connection.introduce(&join_request(worker));
         }
     }
 
@@ -219,19 +157,6 @@ impl<T: Transport> Session<T> {
     fn idle_connection(&mut self) -> Option<&mut Connection<T>> {
         let is_idle = !self.is_asking && self.in_flight() == 0;
         self.connection.as_mut().filter(|_| is_idle)
-    }
-
-    /// Whether the last reply has named its partition, if it has one.
-    pub(crate) fn tells_partitions(&self) -> bool {
-        self.connection.as_ref().is_some_and(|connection| connection.has_partitions)
-    }
-
-    /// The error for a position on a connection that takes none.
-    pub(crate) fn no_positions(&self) -> Error {
-        Error::Request(match self.wants_partitions {
-            true => format!("the broker at {} takes no positions; upgrade it", self.current_address()),
-            false => "this client takes no positions; call with_partitions after connect".into(),
-        })
     }
 
     pub(crate) fn current_address(&self) -> &str {
@@ -325,13 +250,14 @@ impl<T: Transport> Session<T> {
         let probes = addresses.len() > 1 || self.has_met_an_ending_broker;
         let first = usize::from(self.connections > 0);
         addresses.rotate_left(first);
-        let (index, socket) = T::run(move || match probes {
-            true => failover::find(&addresses, &options),
-            false => Socket::open_one(&addresses[0], &options)
-                .and_then(|socket| socket.confirm_handshake(&addresses[0], &options))
-                .map(|socket| (0, socket)),
-        })
-        .await?;
+        let open = move || {
+            let (index, mut socket) = match probes {
+                true => failover::find(&addresses, &options)?,
+                false => (0, Socket::open_one(&addresses[0], &options)?),
+            };
+            socket.enable_features(&addresses[index], &options).map(|()| (index, socket))
+        };
+        let (index, socket) = T::run(open).await?;
         let index = (first + index) % self.addresses.len();
         self.addresses.rotate_left(index);
         self.failovers += u64::from(self.connections > 0 && index > 0);
@@ -340,9 +266,10 @@ impl<T: Transport> Session<T> {
         Ok(socket)
     }
 
-    /// Another attempt would not correct a password or a certificate. But a broker that was trusted before may be renewing its certificate.
+    /// Another attempt would not correct a password, an address or a certificate. But a broker that was trusted before may be renewing its certificate.
     fn is_permanent(&self, failure: &OpenError) -> bool {
-        failure.error.is(Code::Denied) || (failure.is_untrusted && self.connections == 0)
+        let is_wrong_server = matches!(failure.error, Error::OldBroker { .. } | Error::HttpPort | Error::Protocol(_));
+        failure.error.is(Code::Denied) || is_wrong_server || (failure.is_untrusted && self.connections == 0)
     }
 
     async fn connect_patiently(&mut self) -> Result<Connection<T>, Error> {
@@ -488,7 +415,7 @@ impl<T: Transport> Session<T> {
         loop {
             let reply = match self.send(verb, topic, words).await {
                 Ok(()) => {
-                    let received = self.receive_messages(Duration::from_millis(wait_ms)).await;
+                    let received = self.receive_messages(topic, Duration::from_millis(wait_ms)).await;
                     self.note_loss(received)
                 }
                 Err(error) => Err(error),
@@ -502,22 +429,23 @@ impl<T: Transport> Session<T> {
         Ok(self.parser.batch(&connection.inbox.unused()[..connection.lent]))
     }
 
-    pub(crate) fn history(&mut self, topic: Option<&str>) -> &mut History {
-        self.histories.entry(topic.unwrap_or(DEFAULT_TOPIC).to_owned()).or_default()
+    pub(crate) fn history(&mut self, topic: &str, log: Position) -> &mut History {
+        self.histories.entry((topic.to_owned(), log.with_offset(0))).or_default()
     }
 
     /// Adds the messages that were just received to the topic's history, and returns them.
-    pub(crate) fn remember_reply(&mut self, topic: Option<&str>) -> Batch<'_> {
+    pub(crate) fn remember_reply(&mut self, topic: &str, log: Position) -> Batch<'_> {
         let connection = self.connection.as_ref().expect("the reply has just been received");
         let batch = self.parser.batch(&connection.inbox.unused()[..connection.lent]);
-        self.histories.entry(topic.unwrap_or(DEFAULT_TOPIC).to_owned()).or_default().remember(batch);
+        self.histories.entry((topic.to_owned(), log.with_offset(0))).or_default().remember(batch);
         batch
     }
 
-    async fn receive_messages(&mut self, wait: Duration) -> Result<(), Error> {
+    async fn receive_messages(&mut self, topic: Option<&str>, wait: Duration) -> Result<(), Error> {
         let timeout = self.options.reply_timeout + wait;
         let connection = self.connection.as_mut().expect("the request was sent on this connection");
         self.parser.clear();
+        self.parser.set_topic(topic.unwrap_or_default());
         loop {
             match self.parser.advance(connection.replies())? {
                 Progress::NeedMore => connection.fill(timeout).await?,
@@ -589,7 +517,6 @@ impl<T: Transport> Session<T> {
     }
 
     /// Receives until the inbox has this many bytes, and lends them to the caller.
-    #[cfg(feature = "raw-frames")]
     pub(crate) async fn receive_bytes(&mut self, count: usize) -> Result<&[u8], Error> {
         let timeout = self.options.reply_timeout;
         let connection = self.connection.as_mut().expect("the request was sent on this connection");
@@ -621,4 +548,8 @@ impl<T: Transport> Session<T> {
         }
         result
     }
+}
+
+fn join_request(worker: u64) -> Vec<u8> {
+    format!("ENABLE worker={worker}\n").into_bytes()
 }

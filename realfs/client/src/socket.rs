@@ -1,6 +1,6 @@
 //! The socket of a client: TCP or a Unix socket, with or without TLS.
 
-use crate::error::{Code, Error, TLS_TAG};
+use crate::error::{Error, TLS_TAG};
 use crate::options::Options;
 #[cfg(feature = "tls")]
 use crate::tls::{Encrypted, Tls, explain, is_untrusted};
@@ -137,19 +137,12 @@ impl Socket {
         Ok(())
     }
 
-    /// In TLS 1.3 a client's handshake ends before the broker has judged its certificate. Without a first reply, a refusal would look like a
-    /// connection that was lost during the caller's request.
-    pub(crate) fn confirm_handshake(mut self, address: &str, options: &Options) -> Result<Socket, OpenError> {
-        let has_replied = options.login.is_some() || options.consumer.is_some();
-        if matches!(self.0, Kind::Plain { .. }) || has_replied {
-            return Ok(self);
-        }
-        let reply = self.exchange(b"PING\n", options.reply_timeout).map_err(|error| not_connected(address, &error))?;
-        match expect_reply(&reply, "PONG", |_| Some(())) {
-            // The broker closes the connection after this one. Other refusals come again for the caller's request.
-            Err(error) if error.is(Code::TooManyConnections) => Err(error.into()),
-            _ => Ok(self),
-        }
+    /// Asks for the features, and fails if the broker lacks one. This is also where a client learns that the broker has
+    /// refused its certificate, because in TLS 1.3 its handshake ends before that.
+    pub(crate) fn enable_features(&mut self, address: &str, options: &Options) -> Result<(), OpenError> {
+        let Some(request) = options.features.request() else { return Ok(()) };
+        let reply = self.exchange(&request, options.reply_timeout).map_err(|error| not_connected(address, &error))?;
+        Ok(options.features.check_reply(&reply, address)?)
     }
 
     /// Sends a request and receives its reply of one line. Nothing else may be on its way.
@@ -167,7 +160,7 @@ impl Socket {
         let (mut line, mut room) = (Vec::new(), [0; 512]);
         while line.last() != Some(&b'\n') {
             match self.receive_within(&mut room, timeout) {
-                Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
+                Ok(0) => return Err(io::Error::new(ErrorKind::UnexpectedEof, "the broker closed the connection")),
                 Ok(_) if line.len() > LINE_BYTES_MAX => return Err(io::Error::other("the reply has no end")),
                 Ok(n) => line.extend_from_slice(&room[..n]),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}

@@ -56,9 +56,9 @@ pub struct Worker {
 impl Worker {
     /// A worker for this queue. If there is no such queue, `run` creates one that begins at the start of the log:
     /// see [`Worker::create_queue`].
-    pub fn new(address: &str, topic: Option<&str>, queue: &str) -> Worker {
+    pub fn new(address: &str, topic: &str, queue: &str) -> Worker {
         let plan = Plan {
-            topic: topic.map(str::to_owned),
+            topic: topic.to_owned(),
             queue: queue.to_owned(),
             lease_ms: None,
             creates_queue: true,
@@ -150,7 +150,7 @@ impl Worker {
         for _ in 0..self.plan.slots {
             let mut client = joined(Client::connect(&self.address, self.options.clone())?, id);
             let policy = HandlerPolicy::new(&mut client, &self.plan, &handler)?;
-            slots.push(Slot { client, plan: &self.plan, policy, knows_busy: true });
+            slots.push(Slot { client, plan: &self.plan, policy });
         }
         report_partial_queue(&mut slots[0].client, &self.plan);
         self.run_slots(slots.into_iter().map(|slot| || slot.work()))
@@ -169,7 +169,7 @@ impl Worker {
         let id = random();
         let work = || {
             let (client, policy) = start(&self.address, &self.options)?;
-            Slot { client: joined(client, id), plan: &self.plan, policy, knows_busy: true }.work()
+            Slot { client: joined(client, id), plan: &self.plan, policy }.work()
         };
         self.run_slots((0..self.plan.slots).map(|_| &work))
     }

@@ -27,7 +27,7 @@ use crate::calls;
 use crate::owner::Owner;
 use crate::server::mounts;
 use indicatif::HumanBytes;
-use plimsoll_client::{Client, Options};
+use plimsoll_client::{Client, Features, Options};
 use plimsoll_core::format::layout;
 use rustix::fd::AsFd;
 use rustix::fs::{FlockOperation, flock};
@@ -127,7 +127,7 @@ fn backup(args: &Args) -> Result<(), Failure> {
 
 /// Waits long enough for a snapshot.
 fn patience() -> Options {
-    Options { reply_timeout: SNAPSHOT_PATIENCE, ..Options::default() }
+    Options { reply_timeout: SNAPSHOT_PATIENCE, features: Features::SingleLogs, ..Options::default() }
 }
 
 /// Makes a backup of the broker behind this connection.
@@ -139,7 +139,7 @@ fn back_up_running(
     verifies: bool,
 ) -> Result<BackupResult, Failure> {
     // A backup without this topic would in time replace the last one that has it.
-    let damaged = client.topic_list()?.into_iter().find_map(|topic| Some((topic.name, topic.quarantined?)));
+    let damaged = client.topics()?.into_iter().find_map(|topic| Some((topic.name, topic.quarantined?)));
     if let Some((topic, reason)) = damaged {
         return Err(Failure::Refused(format!(
             "topic {topic} is damaged ({reason}) and not served, so the backup would not have it; repair it first with \

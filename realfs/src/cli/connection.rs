@@ -6,7 +6,7 @@ use super::{pair, values};
 use crate::server::one_line;
 use crate::text;
 use clap::builder::BoolishValueParser;
-use plimsoll_client::{Client, Error, Login, Options, addresses};
+use plimsoll_client::{Client, Error, Features, Login, Options, addresses};
 use plimsoll_core::pair::PairStatus;
 use std::convert::Infallible;
 use std::fs::File;
@@ -43,11 +43,14 @@ impl Connection {
         self.connect_with(Options::default())
     }
 
+    /// For a command that goes through the logs of a topic itself, or needs no topic.
+    pub(crate) fn connect_to_logs(&self) -> Result<Client, Failure> {
+        self.connect_with(Options { features: Features::SingleLogs, ..Options::default() })
+    }
+
     /// Connects. The arguments go before these options.
     pub(crate) fn connect_with(&self, options: Options) -> Result<Client, Failure> {
-        let mut client = Client::connect(&self.address, self.options(options)?)?.with_causes();
-        client.enable_job_details();
-        Ok(client)
+        Ok(Client::connect(&self.address, self.options(options)?)?)
     }
 
     /// The first of the addresses that is the standby of a pair, and what it says.

@@ -15,6 +15,8 @@ use super::{first_use, values};
 use begin::Begin;
 use format::Format;
 use logs::{Log, Logs, Remainder};
+use plimsoll_client::Level;
+use plimsoll_client::Position;
 use plimsoll_client::{Batch, Client, Code, Delivered, Error};
 use sink::{Executor, Printer, Sink};
 use std::thread;
@@ -133,12 +135,10 @@ pub(crate) fn run(args: Args) -> i32 {
 
 fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
     // If the first connection fails, stop. If it is lost later, --follow connects again.
-    let mut client = args.at.connection.connect()?;
+    let connection = &args.at.connection;
+    let mut client = if args.group.is_some() { connection.connect()? } else { connection.connect_to_logs()? };
     if args.follow {
         client = client.with_failover();
-    }
-    if args.group.is_some() {
-        client.enable_partitions();
     }
     let (mut left, mut was_busy) = (args.count.unwrap_or(u64::MAX), false);
     let mut logs = Logs::new(&args.at.topic);
@@ -211,6 +211,7 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
             }
             Err(Failure::Client(Error::Connect { .. })) if args.follow => thread::sleep(POLL_PAUSE),
             Err(Failure::Client(Error::Diverged { address, resume })) => {
+                let resume = resume.offset;
                 let position = logs.current().position.replace(resume).unwrap_or(0);
                 let what = "lacks messages that were printed, and uses their offsets again";
                 complain("consume", format_args!("{address} {what}; going back from offset {position} to {resume}"));
@@ -238,7 +239,7 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
 
 /// Whether the group is paused in any partition. This is only for a hint, so an error is ignored.
 fn is_paused(client: &mut Client, topic: &str, group: &str) -> bool {
-    client.groups(Some(topic)).unwrap_or_default().iter().any(|status| status.group == group && status.paused)
+    client.groups(topic).unwrap_or_default().iter().any(|status| status.group == group && status.paused)
 }
 
 /// Delivers the messages of one reply, and acknowledges them for the group. Returns how many there were, and whether
@@ -287,7 +288,7 @@ fn round(
     match (last, &args.group) {
         (Some(last), Some(group)) => {
             finish_connected(sink, client)?;
-            in_log(client, &log, |client, log| client.ack(log, group, last))?;
+            in_log(client, &log, |client, log| client.ack(log, group, Position::bare(last), Level::Default))?;
         }
         (Some(_), None) => sink.finish(|| {})?,
         (None, _) => {}
@@ -303,12 +304,11 @@ fn request<'a>(
     wait: Duration,
     position: u64,
 ) -> Result<Batch<'a>, Error> {
-    let topic = Some(topic);
     let max = if args.exec.is_some() { 1 } else { left.min(args.ack_every) };
     let meta = args.exec.is_some() || args.format == Format::Json;
     match &args.group {
         Some(group) => client.fetch(topic, group, max, u64::try_from(wait.as_millis()).unwrap_or(u64::MAX), meta),
-        None => client.read(topic, position, max, meta),
+        None => client.read(topic, Position::bare(position), max, 0, meta),
     }
 }
 

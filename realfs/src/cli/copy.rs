@@ -99,7 +99,7 @@ pub(crate) fn run(args: Args) -> i32 {
 }
 
 fn serve_alone(connection: &Connection) -> Result<(), Failure> {
-    connection.for_primary()?.connect()?.serve_alone()?;
+    connection.for_primary()?.connect_to_logs()?.serve_alone()?;
     say("the broker serves alone until it can replicate again; a lost disk would take what it answers meanwhile")
 }
 

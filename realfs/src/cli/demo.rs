@@ -5,7 +5,7 @@ use super::bench::case::Variant;
 use super::bench::interrupt::Interrupt;
 use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
-use plimsoll_client::{Client, Level, Outcome, Publication};
+use plimsoll_client::{Client, Level, Publication};
 use plimsoll_core::api::{ByLevel, Level as CoreLevel};
 use plimsoll_sim::power_loss::{self, Answered};
 use std::io::Write;
@@ -91,7 +91,7 @@ fn kill(directory: &Path) -> Result<ByLevel<Answered>, Failure> {
     let mut clients = Vec::new();
     for level in Level::WITHOUT_COPIES {
         let mut client = broker.client()?;
-        client.create(&topic(level))?;
+        client.create(&topic(level), &[])?;
         clients.push((level, client));
     }
     let answered: Vec<AtomicU64> = clients.iter().map(|_| AtomicU64::new(0)).collect();
@@ -107,7 +107,7 @@ fn kill(directory: &Path) -> Result<ByLevel<Answered>, Failure> {
     let mut killed = ByLevel::<Answered>::default();
     for ((level, core), answered) in Level::WITHOUT_COPIES.into_iter().zip(CoreLevel::without_copies()).zip(answered) {
         let messages = answered.into_inner();
-        let lost = messages.saturating_sub(client.status(Some(&topic(level)))?.next);
+        let lost = messages.saturating_sub(client.status(&topic(level))?.next);
         killed[core] = Answered { messages, lost };
     }
     broker.stop()?;
@@ -122,14 +122,14 @@ fn topic(level: Level) -> String {
 fn publish(mut client: Client, level: Level, answered: &AtomicU64) {
     let topic = topic(level);
     for number in 0.. {
-        if client.publish_nowait(Some(&topic), level, &Publication::new(b"order 17 paid")).is_err() {
+        if client.publish_nowait(&topic, level, &Publication::new(b"order 17 paid")).is_err() {
             return;
         }
         if number < IN_FLIGHT {
             continue;
         }
         match client.recv_reply() {
-            Some(Outcome::Stored { .. }) => answered.fetch_add(1, Ordering::Relaxed),
+            Some(Ok(_)) => answered.fetch_add(1, Ordering::Relaxed),
             _ => return,
         };
     }

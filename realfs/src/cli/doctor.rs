@@ -167,7 +167,7 @@ fn measure(check: bool, dir: &Path, interrupt: &Interrupt) -> Result<Results, Fa
             };
             case.predicted.add_slice(&log.predict(&load, limit, interrupt)?);
             if let Some(broker) = &broker {
-                let base = broker.client()?.status(Some(broker.topic()))?.next;
+                let base = broker.client()?.status(broker.topic())?.next;
                 let slice = load::run(|| broker.socket(), broker.topic(), &load, limit, base, interrupt)?;
                 case.achieved.get_or_insert_default().add_slice(&slice);
             }

@@ -17,6 +17,7 @@ use super::record::Record;
 use super::scan::{Scan, Stop};
 use super::values;
 use crate::exit;
+use crate::single_log;
 use directory::Directory;
 use indicatif::ProgressBar;
 use merge::{Line, Merge, Page};
@@ -111,7 +112,7 @@ pub(crate) fn run(args: Args) -> i32 {
 /// Writes the messages of a log in a data directory to a file, from this offset on. Returns the exit code.
 pub(super) fn rescue(data: &Path, log: &str, from: u64, output: &Path, connection: &Connection) -> i32 {
     run(Args {
-        from: Bound::in_any_log(SeekTo::Offset(from)),
+        from: Bound::in_any_log(single_log::at_offset(from)),
         to: Bound::in_any_log(SeekTo::End),
         output: Some(output.into()),
         data: Some(data.into()),
@@ -123,7 +124,7 @@ pub(super) fn rescue(data: &Path, log: &str, from: u64, output: &Path, connectio
 }
 
 fn online(args: &Args) -> Result<Summary, Failure> {
-    let (mut client, topic) = (args.at.connection.connect()?, args.at.topic.as_str());
+    let (mut client, topic) = (args.at.connection.connect_to_logs()?, args.at.topic.as_str());
     let logs = partitions::logs(&mut client, topic)?;
     let requested = logs_between(topic, &logs, args.from, args.to)?;
     let mut scans = Scan::plan(&mut client, requested, args.from, args.to, args.wait.unwrap_or(Patience::DEFAULT))?;
@@ -159,7 +160,7 @@ fn read_log(
     export: &mut Export<'_>,
     mut page: Option<&mut Page>,
 ) -> Result<(), Failure> {
-    let (bar, log) = (export.bar.clone(), scan.log_number);
+    let (bar, log) = (export.bar.clone(), Some(scan.log_number));
     let _ = scan.run(client, &bar, |delivered| {
         match delivered {
             Delivered::Message(message) => {

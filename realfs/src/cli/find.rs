@@ -95,7 +95,7 @@ pub(crate) fn run(args: Args) -> i32 {
 
 /// Returns how many messages were found.
 fn find(args: &Args) -> Result<u64, Failure> {
-    let (mut client, topic) = (args.at.connection.connect()?, args.at.topic.as_str());
+    let (mut client, topic) = (args.at.connection.connect_to_logs()?, args.at.topic.as_str());
     let logs = partitions::logs(&mut client, topic)?;
     let shows_positions = needs_positions(topic, &logs);
     // A key or an id can be in any partition: the topic may have grown, or a publisher may have chosen one.

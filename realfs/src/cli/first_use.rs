@@ -9,7 +9,7 @@ const NAMES_MAX: usize = 8;
 
 /// Whether the topic has neither a group nor a work queue of this name. A list can't tell that, because it shortens long names.
 pub(super) fn is_missing(client: &mut Client, topic: &str, name: &str) -> Result<bool, Error> {
-    match client.pending(Some(topic), name, 0, 1) {
+    match client.pending(topic, name, 0, 1) {
         Err(error) if error.is(Code::NoGroup) => Ok(true),
         Err(error) if !error.is(Code::WrongKind) => Err(error),
         _ => Ok(false),
@@ -18,7 +18,7 @@ pub(super) fn is_missing(client: &mut Client, topic: &str, name: &str) -> Result
 
 /// Tells of a work queue that was just created. A script is not told of the topic's first one, which repeats no work.
 pub(super) fn tell_of_queue(client: &mut Client, topic: &str, name: &str) -> Result<(), Error> {
-    let (own, others): (Vec<_>, Vec<_>) = client.queues(Some(topic))?.into_iter().partition(|it| it.group == name);
+    let (own, others): (Vec<_>, Vec<_>) = client.queues(topic)?.into_iter().partition(|it| it.group == name);
     if others.is_empty() && !io::stderr().is_terminal() {
         return Ok(());
     }
@@ -34,15 +34,11 @@ pub(super) fn tell_of_queue(client: &mut Client, topic: &str, name: &str) -> Res
 /// Warns if only some partitions have a work queue, because nobody runs the jobs of the others. This is only a hint,
 /// so an error is ignored.
 pub(super) fn warn_of_partial_queue(client: &mut Client, topic: &str, name: &str) {
-    if client.has_partitions() != Ok(true) {
-        return;
-    }
     let all = client.partitions(topic).map_or(0, |logs| logs.len());
-    let queues = if all > 1 { client.queues(Some(topic)).unwrap_or_default() } else { Vec::new() };
+    let queues = if all > 1 { client.queues(topic).unwrap_or_default() } else { Vec::new() };
     let own = queues.iter().filter(|queue| queue.group == name).count();
     // This finishes a creation for the whole topic that was interrupted, as the first reservation would.
-    if (1..all).contains(&own) && client.open_all(Some(topic), name, SeekTo::Start).map_or(own, |logs| logs.len()) < all
-    {
+    if (1..all).contains(&own) && client.open(topic, name, SeekTo::Start).map_or(own, |logs| logs.len()) < all {
         let advice = "`plimsoll queue extend` adds it to the others";
         complain(
             "queue work",
@@ -53,7 +49,7 @@ pub(super) fn warn_of_partial_queue(client: &mut Client, topic: &str, name: &str
 
 /// The error for `queue work --no-create`.
 pub(super) fn no_queue(client: &mut Client, topic: &str, name: &str) -> Failure {
-    let others: Vec<_> = client.queues(Some(topic)).unwrap_or_default().into_iter().map(|it| it.group).collect();
+    let others: Vec<_> = client.queues(topic).unwrap_or_default().into_iter().map(|it| it.group).collect();
     refused("work queue", topic, name, &others, "`plimsoll queue create`")
 }
 
@@ -67,7 +63,7 @@ pub(super) fn check_group(client: &mut Client, topic: &str, name: &str, may_crea
     if !is_new {
         return Ok(());
     }
-    let others: Vec<_> = client.groups(Some(topic))?.into_iter().map(|it| it.group).collect();
+    let others: Vec<_> = client.groups(topic)?.into_iter().map(|it| it.group).collect();
     if !may_create {
         return Err(refused("group", topic, name, &others, "`plimsoll seek --create`"));
     }
@@ -76,7 +72,7 @@ pub(super) fn check_group(client: &mut Client, topic: &str, name: &str, may_crea
 }
 
 fn stored(client: &mut Client, topic: &str) -> Result<u64, Error> {
-    client.status(Some(topic)).map(|status| status.durable.saturating_sub(status.start))
+    client.status(topic).map(|status| status.durable.saturating_sub(status.start))
 }
 
 fn created(kind: &str, topic: &str, name: &str, count: u64, others: &[String]) -> String {

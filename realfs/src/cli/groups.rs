@@ -52,7 +52,7 @@ fn groups(args: &Args) -> Result<(), Failure> {
     if let Some(group) = args.group.as_ref().filter(|_| args.delete) {
         return kafka::delete(&at.connection, group, args.yes);
     }
-    shown.print("groups", &at.connection, |client, out| match &args.group {
+    shown.print("groups", at.connection.connect_to_logs()?, |client, out| match &args.group {
         Some(group) => kafka::describe(&client.kafka_group(group)?, shown, out),
         None if args.kafka => kafka::list(&client.kafka_groups()?, shown, out),
         None => list(client, &args.listing, out),
@@ -90,7 +90,7 @@ fn list(client: &mut Client, listing: &Listing, out: &mut dyn Write) -> Result<(
     let mut rows = Vec::new();
     let served = ServedLogs::ask(client, (!listing.all).then_some(topic))?;
     for log in &served.logs {
-        for status in client.groups(Some(log))? {
+        for status in client.groups(log)? {
             rows.push(Row { log: log.clone(), status, state: None, member: None });
         }
     }

@@ -5,6 +5,7 @@
 use super::failure::{complain, messages};
 use super::place::Listing;
 use super::transactions::{Blocker, blockers, duration_cell};
+use crate::single_log;
 use plimsoll_client::{Client, Error};
 use std::collections::{BTreeMap, BTreeSet};
 use std::thread;
@@ -41,9 +42,10 @@ impl Patience {
 
 /// Whether an open transaction or missing copies may keep readers from messages below the offset `end`.
 pub(super) fn is_held_back(client: &mut Client, log: &str, end: u64) -> Result<bool, Error> {
-    let status = client.status(Some(log))?;
+    let status = client.status(log)?;
     // No message is so young, so the search ends at the first open transaction.
-    Ok(status.replicated.is_some_and(|replicated| replicated < end) || client.find_time(Some(log), i64::MAX)? < end)
+    Ok(status.replicated.is_some_and(|replicated| replicated < end)
+        || single_log::find_time(client, log, i64::MAX)? < end)
 }
 
 /// The hints of one command. None is repeated.
@@ -117,7 +119,7 @@ impl HeldBack {
 
     fn tell_of_copies(&mut self, client: &mut Client, age: Duration) {
         let Some(name) = &self.name else { return };
-        let Ok(status) = client.status(Some(name)) else { return };
+        let Ok(status) = client.status(name) else { return };
         let replicated = status.replicated.filter(|replicated| *replicated < status.durable);
         let has_moved = std::mem::replace(&mut self.replicated, replicated) != replicated;
         self.has_told_of_copies &= !has_moved;
@@ -125,7 +127,7 @@ impl HeldBack {
         if self.has_told_of_copies || (has_moved && !age.is_zero()) {
             return;
         }
-        let settings = client.settings(Some(name)).unwrap_or_default();
+        let settings = client.settings(name).unwrap_or_default();
         if settings.iter().any(|(setting, value, _)| setting == "visible" && value == "replicated") {
             let count = messages(status.durable - replicated);
             let hint = format!(
@@ -137,7 +139,7 @@ impl HeldBack {
     }
 
     fn print(&self, client: &mut Client, Blocker { log, id, age_ms, timeout_ms, first_offset, .. }: &Blocker) {
-        let count = client.status(Some(log)).map_or(0, |status| status.durable.saturating_sub(*first_offset));
+        let count = client.status(log).map_or(0, |status| status.durable.saturating_sub(*first_offset));
         if count == 0 {
             return;
         }

@@ -2,6 +2,8 @@
 
 use super::escape;
 use super::failure::{Failure, complain};
+use crate::single_log;
+use plimsoll_client::FailedPage;
 use plimsoll_client::{Client, Delivered, Failed, KAFKA_GROUP_PREFIX};
 use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
@@ -14,7 +16,7 @@ const LETTERS_MAX: u64 = 1000;
 /// For a command that has found no work queue, or none of this name, in the topic that it takes if none is named.
 pub(super) fn tell_of_queues_elsewhere(client: &mut Client, verb: &str, topic: &str, name: Option<&str>) {
     let has_it = |client: &mut Client, log: &str| {
-        client.queues(Some(log)).is_ok_and(|all| all.iter().any(|queue| name.is_none_or(|name| queue.group == name)))
+        client.queues(log).is_ok_and(|all| all.iter().any(|queue| name.is_none_or(|name| queue.group == name)))
     };
     let what = name.map_or("work queues".to_owned(), |name| format!("a work queue {name}"));
     tell(client, verb, topic, &what, has_it);
@@ -22,15 +24,15 @@ pub(super) fn tell_of_queues_elsewhere(client: &mut Client, verb: &str, topic: &
 
 /// For a command that would find nothing to do, and so look as if all were well.
 pub(super) fn tell_if_without_queues(client: &mut Client, verb: &str, topic: &str) {
-    if topic == layout::DEFAULT_TOPIC && client.queues(Some(topic)).is_ok_and(|queues| queues.is_empty()) {
+    if topic == layout::DEFAULT_TOPIC && client.queues(topic).is_ok_and(|queues| queues.is_empty()) {
         tell_of_queues_elsewhere(client, verb, topic, None);
     }
 }
 
 /// For a retry of all queues, which leaves these letters alone. `client` has enabled partitions.
 pub(super) fn tell_of_letters_without_queue(client: &mut Client, verb: &str, topic: &str, which: &Failed<'_>) {
-    let Ok(queues) = client.queues(Some(topic)) else { return };
-    let Ok(letters) = client.failed(Some(topic), which, 0, LETTERS_MAX) else { return };
+    let Ok(queues) = client.queues(topic) else { return };
+    let Ok(letters) = client.failed(topic, which, FailedPage::new(0, LETTERS_MAX)) else { return };
     let mut gone = BTreeSet::new();
     for delivered in letters.iter() {
         let Delivered::Message(letter) = delivered else { continue };
@@ -39,7 +41,7 @@ pub(super) fn tell_of_letters_without_queue(client: &mut Client, verb: &str, top
     }
     // A new queue does not list the letters of an earlier one of its name.
     let has_letters = |client: &mut Client, name: &str| {
-        client.failed(Some(topic), &Failed::of(name), 0, 1).is_ok_and(|letters| !letters.is_empty())
+        client.failed(topic, &Failed::of(name), FailedPage::new(0, 1)).is_ok_and(|letters| !letters.is_empty())
     };
     gone.retain(|name| queues.iter().all(|queue| queue.group != *name) || !has_letters(client, name));
     for name in gone.iter().take(NAMES_MAX) {
@@ -53,7 +55,7 @@ pub(super) fn tell_of_letters_without_queue(client: &mut Client, verb: &str, top
 }
 
 pub(super) fn tell_of_groups_elsewhere(client: &mut Client, verb: &str, topic: &str) {
-    tell(client, verb, topic, "groups", |client, log| client.groups(Some(log)).is_ok_and(|all| !all.is_empty()));
+    tell(client, verb, topic, "groups", |client, log| client.groups(log).is_ok_and(|all| !all.is_empty()));
 }
 
 fn tell(client: &mut Client, verb: &str, topic: &str, what: &str, has_it: impl Fn(&mut Client, &str) -> bool) {
@@ -61,7 +63,7 @@ fn tell(client: &mut Client, verb: &str, topic: &str, what: &str, has_it: impl F
         return;
     }
     let mut found = Vec::new();
-    for log in client.topics().unwrap_or_default().into_iter().take(LOGS_MAX) {
+    for log in single_log::names(client).unwrap_or_default().into_iter().take(LOGS_MAX) {
         let is_partition = |(_, index): &(&str, &str)| index.parse::<u32>().is_ok();
         let owner = log.rsplit_once('#').filter(is_partition).map_or(log.as_str(), |(owner, _)| owner);
         let word = escape::shell_word(&format!("@{owner}")).to_string();
@@ -78,7 +80,7 @@ fn tell(client: &mut Client, verb: &str, topic: &str, what: &str, has_it: impl F
 /// The work queue that a name such as `kafka:billing` stands for, if that is a share group.
 pub(super) fn queue_of_share_group<'a>(client: &mut Client, topic: &str, group: &'a str) -> Option<&'a str> {
     let name = group.strip_prefix(KAFKA_GROUP_PREFIX)?;
-    client.queues(Some(topic)).ok()?.iter().any(|queue| queue.group == name).then_some(name)
+    client.queues(topic).ok()?.iter().any(|queue| queue.group == name).then_some(name)
 }
 
 /// The refusal of a verb that was given a share group as if it were another of Kafka's groups.

@@ -110,7 +110,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
         ),
         None => Box::new(io::stdin()),
     };
-    let mut client = args.at.connection.connect()?;
+    let mut client = args.at.connection.connect_to_logs()?;
     let payload_bytes_max = client.hello()?.payload_bytes_max;
     let name = existing_name(&mut client, &args.at.topic);
     let logs = statuses(&mut client, &name).map_err(|error| explain_missing_log(&mut client, &name, error))?;
@@ -121,19 +121,13 @@ fn import(args: &Args) -> Result<i32, Failure> {
         .filter(|source| logs.len() > 1 || client.partitions(source).is_ok_and(|all| all.len() > 1))
         .map(str::to_owned);
     if has_partitions {
-        client.enable_partitions();
-        if !client.has_partitions()? {
-            let advice = format!("upgrade it, or name one, such as {}", logs[0].topic);
-            return Err(Failure::Refused(format!(
-                "this broker is too old to import into several partitions; {advice}"
-            )));
-        }
+        client = args.at.connection.connect()?;
     }
     let compacted = CompactedKeys::of(&mut client, &name)?;
     let size = args.file.as_ref().and_then(|path| path.metadata().ok()).map_or(0, |metadata| metadata.len());
     // With --json standard error has one object.
     let bar = if args.json { ProgressBar::hidden() } else { progress::begin("import", Unit::Bytes, size) };
-    let publisher = Publisher::new(client, Some(&name), args.level.level(), args.in_flight as usize, false);
+    let publisher = Publisher::new(client, &name, args.level.level(), args.in_flight as usize, false);
     let mut topic = Topic::new(publisher, args.level.level(), logs, compacted, bar.clone());
     topic.overwrites = args.overwrite;
     let keeps_partitions = has_partitions && !args.by_key;
@@ -244,7 +238,7 @@ fn existing_name(client: &mut Client, topic: &str) -> String {
 }
 
 fn statuses(client: &mut Client, topic: &str) -> Result<Vec<TopicStatus>, Error> {
-    partitions::logs(client, topic)?.iter().map(|log| client.status(Some(&log.name))).collect()
+    partitions::logs(client, topic)?.iter().map(|log| client.status(&log.name)).collect()
 }
 
 /// The broker advises to create `shop.dead`, but the letters of a partition can't be imported there.
@@ -254,7 +248,7 @@ fn explain_missing_log(client: &mut Client, topic: &str, error: Error) -> Failur
         && let Ok(partitions) = client.partitions(source)
         && partitions.len() > 1
     {
-        let log = layout::dead_letters(&partitions[0]);
+        let log = layout::dead_letters(&partitions[0].name);
         return Failure::Refused(format!(
             "NO_TOPIC {source} has no dead-letter log yet; each partition needs its own, such as {log}: make it with \
              `plimsoll topic create`, and import the lines of that partition into it"

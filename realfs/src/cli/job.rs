@@ -11,6 +11,7 @@ use super::table::Table;
 use super::{escape, hints, time};
 use crate::exit;
 use crate::job_steps::object;
+use plimsoll_client::JobName;
 use plimsoll_client::{Client, Code, FoundJobs, JobSearch, JobState, JobStep, Position};
 use std::cmp::Ordering;
 use std::io::Write;
@@ -64,7 +65,7 @@ pub(crate) fn run(args: Args) -> i32 {
 
 /// Returns whether it has found the job.
 fn show(args: &Args) -> Result<bool, Failure> {
-    let (mut client, topic) = (args.at.connection.connect()?, args.at.topic.as_str());
+    let (mut client, topic) = (args.at.connection.connect_to_logs()?, args.at.topic.as_str());
     let found = find(&mut client, args);
     if !found.as_ref().is_ok_and(|steps| !steps.is_empty()) {
         hints::tell_of_queues_elsewhere(&mut client, "job", topic, args.queue.as_deref());
@@ -103,7 +104,7 @@ fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
     // A number that can't be an offset here is probably the number of an order.
     if let Some(name) = name.filter(|name| name.partition.is_some() || !partitions::needs_positions(topic, &logs)) {
         let position = Position::new(name.log(topic, &logs)?.partition, name.offset);
-        match client.job(Some(topic), position) {
+        match client.job(topic, JobName::Position(position)) {
             Err(error) if error.is(Code::OutOfRange) => {}
             steps => return Ok(steps?),
         }
@@ -112,7 +113,7 @@ fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
     if id.is_some_and(|id| id.is_empty()) {
         return Err(Failure::Usage("the id is empty; write a text, like order-17".to_owned()));
     }
-    let steps = id.map_or(Ok(Vec::new()), |id| client.job_with_id(Some(topic), id))?;
+    let steps = id.map_or(Ok(Vec::new()), |id| client.job(topic, JobName::Id(id)))?;
     if !steps.is_empty() {
         return Ok(steps);
     }
@@ -127,17 +128,17 @@ fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
     // This comes last, because an id or a key can have the same shape.
     if steps.is_empty()
         && let (Some(offset), [log]) = (args.job.as_deref().and_then(offset_in_redis_id), &logs[..])
-        && offset < client.status(Some(topic))?.durable
+        && offset < client.status(topic)?.durable
     {
         complain("job", format_args!("no job has that id or key; this is the stream's entry at offset {offset}"));
-        return Ok(client.job(Some(topic), Position::new(log.partition, offset))?);
+        return Ok(client.job(topic, JobName::Position(Position::new(log.partition, offset)))?);
     }
     Ok(steps)
 }
 
 /// Reads the topic, if that no longer remembers the id.
 pub(super) fn steps_with_id(client: &mut Client, topic: &str, id: &str) -> Result<Vec<JobStep>, Failure> {
-    let steps = client.job_with_id(Some(topic), id)?;
+    let steps = client.job(topic, JobName::Id(id))?;
     if !steps.is_empty() {
         return Ok(steps);
     }
@@ -162,7 +163,7 @@ fn search(client: &mut Client, topic: &str, logs: Vec<Log>, wanted: JobSearch<'_
         };
         progress.set_position(scans.iter().map(read_of).sum());
     };
-    let found = client.search_jobs(Some(topic), wanted.on_progress(&show_progress));
+    let found = client.search_jobs(topic, wanted.on_progress(&show_progress));
     progress.finish_and_clear();
     // A broker before 0.6.20 takes the key and the id for a syntax error.
     if found.as_ref().is_err_and(|error| error.is(Code::BadRequest)) {

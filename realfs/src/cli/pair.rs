@@ -1,7 +1,7 @@
 //! What commands know of a pair: which machine an address leads to.
 
 use crate::ages::{number, value};
-use plimsoll_client::{Client, Code, Error, Measured, Options, addresses};
+use plimsoll_client::{Client, Code, Error, Features, Measured, Options, addresses};
 use plimsoll_core::copies::PairPromise;
 use plimsoll_core::pair::{Difference, PairStatus};
 use std::sync::OnceLock;
@@ -54,7 +54,7 @@ pub(super) fn find_primary_of(standby: &str, list: &str, options: &Options) -> O
 fn metrics(address: &str, options: &Options) -> Result<Vec<Measured>, Error> {
     const PATIENCE: Duration = Duration::from_secs(3);
     let options = Options { reconnect_for: Duration::ZERO, reply_timeout: PATIENCE, on_wait: None, ..options.clone() };
-    Client::connect(address, Options { start_timeout: Duration::ZERO, ..options })?.metrics()
+    Client::connect(address, Options { start_timeout: Duration::ZERO, features: Features::None, ..options })?.metrics()
 }
 
 /// The broker of the command, for the place where its failure is explained.

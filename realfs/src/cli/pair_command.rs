@@ -77,12 +77,12 @@ pub(crate) fn run(Args { command }: Args) -> i32 {
 }
 
 fn serve_alone(connection: &Connection) -> Result<(), Failure> {
-    connection.for_primary()?.connect()?.serve_alone()?;
+    connection.for_primary()?.connect_to_logs()?.serve_alone()?;
     say(PairPromise::Alone.description())
 }
 
 fn accept(connection: &Connection, accepts_sign_in: bool) -> Result<(), Failure> {
-    let mut client = connection.for_primary()?.connect()?;
+    let mut client = connection.for_primary()?.connect_to_logs()?;
     let mut open = differences(&mut client)?;
     open.retain(|difference| !difference.is_accepted);
     if !accepts_sign_in && let Some(one) = open.iter().find(|one| FOR_SIGN_IN.contains(&one.setting.as_str())) {

@@ -1,7 +1,7 @@
 //! Which logs a topic has, and which topic a log belongs to.
 //!
-//! A command that goes through the logs itself does not enable partitions on its connection. So each name means one
-//! log, even `orders.dead`, which otherwise stands for the dead letters of all partitions.
+//! A command that goes through the logs itself uses `Connection::connect_to_logs`. There each name means one log,
+//! even `orders.dead`, which otherwise stands for the dead letters of all partitions.
 
 use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::format::layout;
@@ -16,7 +16,7 @@ pub(crate) struct Log {
 
 /// The logs of a topic, by rising partition. There is at least one.
 pub(crate) fn logs(client: &mut Client, topic: &str) -> Result<Vec<Log>, Error> {
-    let listed = client.partition_list(topic)?;
+    let listed = client.partitions(topic)?;
     if listed.is_empty() {
         // There are no dead letters yet, and the next request says so.
         return Ok(vec![Log { name: topic.to_owned(), partition: 0 }]);
@@ -28,7 +28,7 @@ pub(crate) fn logs(client: &mut Client, topic: &str) -> Result<Vec<Log>, Error> 
 pub(crate) fn remove_damaged(client: &mut Client, logs: &mut Vec<Log>) -> Option<Error> {
     let mut first_error = None;
     if logs.len() > 1 {
-        logs.retain(|log| match client.status(Some(&log.name)) {
+        logs.retain(|log| match client.status(&log.name) {
             Err(error) if error.is(Code::Corrupt) => {
                 first_error.get_or_insert(error);
                 false
@@ -56,11 +56,11 @@ impl ServedLogs {
             return Ok(ServedLogs { logs: logs.into_iter().map(|log| log.name).collect(), damage });
         }
         let mut served = ServedLogs { logs: Vec::new(), damage: None };
-        for log in client.topic_list()? {
+        for log in client.topics()? {
             if log.quarantined.is_none() {
                 served.logs.push(log.name);
             } else if served.damage.is_none() {
-                served.damage = client.status(Some(&log.name)).err();
+                served.damage = client.status(&log.name).err();
             }
         }
         Ok(served)
@@ -82,12 +82,12 @@ pub(crate) fn needs_positions(topic: &str, logs: &[Log]) -> bool {
 pub(crate) fn in_log<T>(
     client: &mut Client,
     log: &str,
-    request: impl Fn(&mut Client, Option<&str>) -> Result<T, Error>,
+    request: impl Fn(&mut Client, &str) -> Result<T, Error>,
 ) -> Result<T, Error> {
-    match request(client, Some(log)) {
+    match request(client, log) {
         Err(error) if error.is(Code::BadName) => {
             let first = logs(client, log)?.swap_remove(0);
-            request(client, Some(&first.name))
+            request(client, &first.name)
         }
         result => result,
     }
@@ -111,7 +111,7 @@ impl Owners {
         for topic in candidates {
             match client.partitions(&topic) {
                 Ok(logs) => {
-                    let partitions = logs.into_iter().filter(|log| *log != topic);
+                    let partitions = logs.into_iter().map(|log| log.name).filter(|log| *log != topic);
                     topic_by_log.extend(partitions.map(|log| (log, topic.clone())));
                 }
                 // There is no such topic for this user, so the logs are shown under their own names.

@@ -39,7 +39,7 @@ pub(crate) fn each_partition<T>(
 ) -> Result<Vec<OfTopic<T>>, Error> {
     match ask(client, topic) {
         Err(error) if error.is(Code::BadName) => {
-            client.partitions(topic)?.into_iter().map(|name| ask(client, &name).map(|of| (name, of))).collect()
+            client.partitions(topic)?.into_iter().map(|log| ask(client, &log.name).map(|of| (log.name, of))).collect()
         }
         result => Ok(vec![(topic.to_owned(), result?)]),
     }

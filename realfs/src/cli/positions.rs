@@ -3,6 +3,7 @@
 use super::failure::Failure;
 use super::partitions::{Log, needs_positions};
 use super::seek::seek_to;
+use crate::single_log;
 use plimsoll_client::{Position, SeekTo};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -119,7 +120,7 @@ impl Bound {
 
     /// The message, if it names one.
     pub(crate) fn message(self) -> Option<MessageName> {
-        let SeekTo::Offset(offset) = self.place else { return None };
+        let SeekTo::Position(Position { offset, .. }) = self.place else { return None };
         Some(MessageName { partition: self.partition, offset })
     }
 }
@@ -129,7 +130,7 @@ impl FromStr for Bound {
 
     fn from_str(text: &str) -> Result<Bound, String> {
         match text.parse::<MessageName>() {
-            Ok(name) => Ok(Bound { partition: name.partition, place: SeekTo::Offset(name.offset) }),
+            Ok(name) => Ok(Bound { partition: name.partition, place: single_log::at_offset(name.offset) }),
             Err(_) => seek_to(text).map(|place| Bound { partition: None, place }),
         }
     }

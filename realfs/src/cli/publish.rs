@@ -192,14 +192,10 @@ pub(crate) fn run(mut args: Args) -> i32 {
 /// Returns the exit code. An error means that nothing was sent.
 fn publish(args: &Args, mut client: Client, source: Source) -> Result<i32, Failure> {
     mistakes::warn(args, &mut client);
-    let (topic, is_for_later) = (args.topic.as_deref(), later::is_among(&args.headers));
-    if is_for_later && later::is_ignored(&mut client, topic)? {
-        let sentence = "this broker is too old to publish for later, and would deliver at once; nothing was sent";
-        return Err(Failure::Refused(format!("{sentence}; upgrade it")));
-    }
+    let topic = args.topic.as_deref().unwrap_or(DEFAULT_TOPIC);
     args.later.warn_if_past();
     // If this fails, so does the first publish, or that creates the topic.
-    let mut partitions = topic.and_then(|topic| client.partitions(topic).ok());
+    let mut partitions = client.partitions(topic).ok();
     let begun = Instant::now();
     let level = args.level.level();
     let is_of_lines = matches!(source, Source::Lines { .. });
@@ -208,14 +204,12 @@ fn publish(args: &Args, mut client: Client, source: Source) -> Result<i32, Failu
         Lines { bytes_max: limits.as_ref().map_or(u64::MAX, |limits| args.line_bytes_max(limits)), ..Lines::default() };
     let batch_bytes_max = limits.map_or(0, |limits| limits.publish_batch_bytes_max as usize);
     let mut publisher = Publisher::new(client, topic, level, args.window(), args.retry);
-    let topic = topic.unwrap_or(DEFAULT_TOPIC);
     if let Source::Lines { producer: Some(producer), ref file, .. } = source {
         lines.check_file(args, file).map_err(|failure| lines.locate(failure, publisher.summary()))?;
         let (mut searched, mut once) = StoredLines::search(publisher, topic, producer)?;
         once.await_level(searched.settled_client()?, level)?;
         (publisher, lines.once) = (searched, Some(once));
     }
-    publisher.settled_client()?.enable_partitions();
     let mut publisher = Outlet::new(args, publisher, batch_bytes_max);
     lines.take_signals().map_err(|error| Failure::Refused(format!("cannot take over signals: {error}")))?;
     let progress = source.progress();
@@ -235,7 +229,6 @@ fn publish(args: &Args, mut client: Client, source: Source) -> Result<i32, Failu
         summary,
         ranges,
         shows_positions: false,
-        asked: level,
         empty_lines: lines.empty,
         at_ms: args.later.at,
         elapsed: begun.elapsed(),
@@ -244,10 +237,7 @@ fn publish(args: &Args, mut client: Client, source: Source) -> Result<i32, Failu
         report.add(&once.skipped);
     }
     // The topic may have grown meanwhile.
-    if partitions.is_some_and(|all| all.len() > 1) || report.ranges.partitions() > 1 {
-        report.shows_positions = true;
-        (report.summary.first_offset, report.summary.last_offset) = report.ranges.offsets().unzip();
-    }
+    report.shows_positions = partitions.is_some_and(|all| all.len() > 1) || report.ranges.partitions() > 1;
     Ok(conclude(args, &report, failure))
 }
 
@@ -272,7 +262,6 @@ fn conclude(args: &Args, report: &Report, failure: Option<Failure>) -> i32 {
     let code = exit_code("pub", failure.map_or(Ok(()), Err));
     match printed {
         _ if summary.unknown > 0 => exit::UNKNOWN,
-        _ if code == 0 && summary.below_level > 0 => exit::REFUSED,
         Err(failure) if code == 0 => exit_code("pub", Err(failure)),
         _ => code,
     }
@@ -367,7 +356,7 @@ impl Lines {
 impl Args {
     /// What all messages have in common.
     fn template(&self) -> Publication<'_> {
-        Publication { key: self.key.as_deref().map(str::as_bytes), headers: &self.headers, ..Publication::default() }
+        Publication { key: self.key.as_deref().map(str::as_bytes), headers: &self.headers, ..Publication::new(b"") }
     }
 
     /// A retry repeats all requests in flight, so the broker must remember all their ids.
@@ -412,16 +401,6 @@ impl Args {
     }
 }
 
-/// Waits for all replies. The client may have connected again meanwhile, so for messages that are for later the broker is checked again.
-fn settle(args: &Args, publisher: &mut Outlet<'_>) -> Result<(), Failure> {
-    let client = publisher.settled_client()?;
-    if later::is_among(&args.headers) && later::is_ignored(client, args.topic.as_deref()).unwrap_or(false) {
-        let sentence = "a broker that is too old to publish for later has taken over, and delivers at once";
-        return Err(Failure::Refused(format!("{sentence}; upgrade it")));
-    }
-    Ok(())
-}
-
 fn push_all(
     args: &Args,
     source: Source,
@@ -444,7 +423,7 @@ fn push_all(
             publisher.push(1, &Publication { value: &value, ..message })?;
         }
         Source::Lines { file, .. } => {
-            await_input(args, &file, publisher, lines)?;
+            await_input(&file, publisher, lines)?;
             let mut input = args.split(&file)?;
             while let Some(value) = input.next_line().map_err(|error| args.unreadable(error))? {
                 let number = lines.done + 1;
@@ -460,18 +439,18 @@ fn push_all(
                 }
                 lines.check_signals()?;
                 if !input.has_line() {
-                    await_input(args, &file, publisher, lines)?;
+                    await_input(&file, publisher, lines)?;
                 }
             }
         }
     }
-    settle(args, publisher)
+    publisher.settled_client().map(drop).map_err(Failure::from)
 }
 
 /// Waits while there is no input (a person types, or `tail -f`). Meanwhile it takes the outstanding replies.
-fn await_input(args: &Args, file: &File, publisher: &mut Outlet<'_>, lines: &Lines) -> Result<(), Failure> {
+fn await_input(file: &File, publisher: &mut Outlet<'_>, lines: &Lines) -> Result<(), Failure> {
     if !is_ready(file, Duration::ZERO) {
-        settle(args, publisher)?;
+        publisher.settled_client().map(drop).map_err(Failure::from)?;
         while !is_ready(file, LOOK) {
             lines.check_signals()?;
         }

@@ -4,7 +4,8 @@ use super::connection::{Connection, topic_name};
 use super::failure::{Failure, say};
 use super::positions::MessageName;
 use super::{partitions, topic_names};
-use plimsoll_client::{Client, Error, QueueStatus};
+use crate::single_log;
+use plimsoll_client::{Client, Error, QueueStatus, SeekTo};
 use std::collections::BTreeMap;
 
 /// Remove all messages before an offset. They can't be restored
@@ -40,14 +41,14 @@ struct Cut<'a> {
 const PAGE_ENTRIES: u64 = 1000;
 
 pub(super) fn purge(args: &PurgeArgs) -> Result<(), Failure> {
-    let mut client = args.connection.connect()?;
+    let mut client = args.connection.connect_to_logs()?;
     let logs = partitions::logs(&mut client, &args.topic)?;
     let mut cuts = Vec::new();
     match args.before {
         Before::Message(name) => cuts.push(Cut { log: &name.log(&args.topic, &logs)?.name, before: name.offset }),
         Before::End => {
             for log in &logs {
-                cuts.push(Cut { log: &log.name, before: client.status(Some(&log.name))?.durable });
+                cuts.push(Cut { log: &log.name, before: client.status(&log.name)?.durable });
             }
         }
     }
@@ -55,19 +56,18 @@ pub(super) fn purge(args: &PurgeArgs) -> Result<(), Failure> {
     if let Some(jobs) = jobs.as_ref().filter(|_| !args.yes) {
         return Err(Failure::Usage(format!("this removes {jobs}; confirm with --yes")));
     }
-    let mut is_purged = false;
-    if cuts.len() > 1 && (args.yes || !has_queues(&mut client, &cuts)?) {
-        let mut whole = args.connection.connect()?.with_partitions();
+    let is_purged = cuts.len() > 1 && (args.yes || !has_queues(&mut client, &cuts)?);
+    if is_purged {
         // One request, so that a pair waits for its store only once. It also takes what was published since the count.
-        if whole.has_partitions()? {
-            whole.purge_all(Some(&args.topic))?;
-            is_purged = true;
-        }
+        args.connection.connect()?.purge(&args.topic, SeekTo::End)?;
     }
     // A closed output must not leave some partitions unpurged.
     let mut printed = Ok(());
     for Cut { log, before } in cuts {
-        let start = if is_purged { client.status(Some(log))?.start } else { client.purge(Some(log), before)? };
+        if !is_purged {
+            client.purge(log, single_log::at_offset(before))?;
+        }
+        let start = client.status(log)?.start;
         printed = printed.and_then(|()| say(format_args!("topic {log} begins at {start}")));
     }
     printed?;
@@ -85,7 +85,7 @@ fn before(text: &str) -> Result<Before, String> {
 
 fn has_queues(client: &mut Client, cuts: &[Cut<'_>]) -> Result<bool, Error> {
     for cut in cuts {
-        if !client.queues(Some(cut.log))?.is_empty() {
+        if !client.queues(cut.log)?.is_empty() {
             return Ok(true);
         }
     }
@@ -96,12 +96,12 @@ fn has_queues(client: &mut Client, cuts: &[Cut<'_>]) -> Result<bool, Error> {
 fn describe_unfinished_jobs(client: &mut Client, cuts: &[Cut<'_>]) -> Result<Option<String>, Error> {
     let mut by_queue = BTreeMap::<String, u64>::new();
     for cut in cuts {
-        let status = client.status(Some(cut.log))?;
+        let status = client.status(cut.log)?;
         // The broker refuses that offset.
         if cut.before > status.durable {
             continue;
         }
-        for queue in client.queues(Some(cut.log))? {
+        for queue in client.queues(cut.log)? {
             let count = count_unfinished(client, cut, status.start, &queue)?;
             *by_queue.entry(queue.group).or_default() += count;
         }
@@ -116,7 +116,7 @@ fn describe_unfinished_jobs(client: &mut Client, cuts: &[Cut<'_>]) -> Result<Opt
 
 /// How many jobs of this queue the cut takes from a log that begins at `start`.
 fn count_unfinished(client: &mut Client, cut: &Cut<'_>, start: u64, queue: &QueueStatus) -> Result<u64, Error> {
-    let (log, name) = (Some(cut.log), queue.group.as_str());
+    let (log, name) = (cut.log, queue.group.as_str());
     // The queue lists the jobs that it has looked at, and only counts the others.
     let (from, seen_end) = (start.max(queue.confirmed), cut.before.min(queue.next));
     let pending = count_listed(from, seen_end, |from| {

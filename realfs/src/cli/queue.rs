@@ -182,9 +182,8 @@ fn text(value: Option<String>) -> String {
 }
 
 fn pending(PendingArgs { group, paging }: &PendingArgs) -> Result<(), Failure> {
-    paging.shown.print("queue pending", &paging.at.connection, |client, out| {
+    paging.shown.print("queue pending", paging.at.connection.connect_to_logs()?, |client, out| {
         let logs = partitions::logs(client, &paging.at.topic)?;
-        client.enable_run_times();
         let mut columns = PENDING;
         if needs_positions(&paging.at.topic, &logs) {
             columns[0] = paging::job_column();
@@ -200,7 +199,7 @@ fn pending(PendingArgs { group, paging }: &PendingArgs) -> Result<(), Failure> {
 }
 
 fn pending_in(client: &mut Client, log: &Log, group: &str, from: u64, max: u64) -> Result<Vec<PendingStatus>, Error> {
-    let mut page = client.pending(Some(&log.name), group, from, max)?;
+    let mut page = client.pending(&log.name, group, from, max)?;
     for message in &mut page {
         message.partition = log.partition;
     }
@@ -261,8 +260,9 @@ fn time(ms: u64) -> String {
 }
 
 fn pause(args: &PauseArgs, pauses: bool) -> Result<(), Failure> {
-    let (mut client, topic) = (args.at.connection.connect()?.with_partitions(), &args.at.topic);
-    if let Err(error) = client.pause(Some(topic), &args.group, pauses) {
+    let (mut client, topic) = (args.at.connection.connect()?, &args.at.topic);
+    let changed = if pauses { client.pause(topic, &args.group) } else { client.resume(topic, &args.group) };
+    if let Err(error) = changed {
         let queue = hints::queue_of_share_group(&mut client, topic, &args.group);
         return Err(queue.map_or(error.into(), |queue| hints::is_a_work_queue(&args.group, queue, "name it so")));
     }
@@ -272,19 +272,19 @@ fn pause(args: &PauseArgs, pauses: bool) -> Result<(), Failure> {
 }
 
 fn delete(DeleteArgs { group, yes, at }: &DeleteArgs) -> Result<(), Failure> {
-    let (mut client, topic) = (at.connection.connect()?.with_partitions(), &at.topic);
+    let (mut client, topic) = (at.connection.connect()?, &at.topic);
     // This refuses an ordered group, which the request below would delete too.
-    if let Err(error) = client.pending(Some(topic), group, 0, 1) {
+    if let Err(error) = client.pending(topic, group, 0, 1) {
         // This may be a repetition, and only the deletion tells whether the first one is replicated.
         if *yes && error.is(Code::NoGroup) {
             let mut unreplicated = Unreplicated::default();
-            unreplicated.note(client.delete(topic, Some(group)));
+            unreplicated.note(client.delete_group(topic, group));
             unreplicated.check()?;
         }
         hints::tell_of_queues_elsewhere(&mut client, "queue delete", topic, Some(group));
         return Err(error.into());
     }
-    let mut own = client.queues(Some(topic))?;
+    let mut own = client.queues(topic)?;
     own.retain(|queue| queue.group == *group);
     if own.iter().any(|queue| queue.waiting + queue.reserved > 0) {
         let risk = "ours wait for it, and other programs can create it again and run all jobs once more";
@@ -295,13 +295,13 @@ fn delete(DeleteArgs { group, yes, at }: &DeleteArgs) -> Result<(), Failure> {
         let what = format!("this deletes work queue {group} of topic {topic}; jobs that it has not finished: {jobs}");
         return Err(Failure::Usage(format!("{what}; confirm with --yes")));
     }
-    client.delete(topic, Some(group))?;
+    client.delete_group(topic, group)?;
     say(format_args!("deleted work queue {group} of {topic}"))
 }
 
 /// Ends the leases and delays. Returns how many of the messages had none.
 fn steal(args: &StealArgs) -> Result<usize, Failure> {
-    let mut client = args.at.connection.connect()?;
+    let mut client = args.at.connection.connect_to_logs()?;
     let mut out = output();
     let mut refused = 0;
     let logs = partitions::logs(&mut client, &args.at.topic)?;
@@ -321,7 +321,7 @@ fn steal(args: &StealArgs) -> Result<usize, Failure> {
         .map_err(|failure| paging::name_topic(failure, &args.at.topic, &args.group, &logs))?;
     }
     for (log, job) in jobs {
-        match client.steal(Some(&log), &args.group, job.offset) {
+        match client.steal(&log, &args.group, Position::bare(job.offset)) {
             Err(error) if error.is(Code::NotReserved) => {
                 complain("queue steal", error);
                 refused += 1;

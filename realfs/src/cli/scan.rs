@@ -6,6 +6,7 @@ use super::partitions::Log;
 use super::positions::Bound;
 use super::seek::offset_of;
 use indicatif::ProgressBar;
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered, Error, SeekTo};
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
@@ -17,7 +18,7 @@ const MESSAGES_PER_READ: u64 = 100_000;
 pub(crate) struct Scan {
     pub(crate) log: Log,
     /// The number that identifies the log.
-    pub(crate) log_number: Option<u64>,
+    pub(crate) log_number: u64,
     pub(crate) offsets: Range<u64>,
     /// The offsets end earlier than was requested, because the next messages are held back.
     is_cut_short: bool,
@@ -66,7 +67,7 @@ impl Scan {
     ) -> Result<Vec<Scan>, Error> {
         let (mut scans, patience) = (Vec::new(), Patience::begin(patience));
         for log in logs {
-            let status = client.status(Some(&log.name))?;
+            let status = client.status(&log.name)?;
             let has_time = [from, to].iter().any(|bound| matches!(bound.place, SeekTo::TimeMs(_)));
             let (first, end, is_cut_short) = loop {
                 // The search for a time ends at an open transaction, so a result there says nothing.
@@ -114,7 +115,13 @@ impl Scan {
         let (end, mut is_all_readable) = (self.offsets.end, false);
         while self.next < end {
             let before = self.next;
-            let batch = client.read(Some(&self.log.name), before, self.messages_per_read.min(end - before), true)?;
+            let batch = client.read(
+                &self.log.name,
+                Position::bare(before),
+                self.messages_per_read.min(end - before),
+                0,
+                true,
+            )?;
             for mut delivered in batch.iter() {
                 match &mut delivered {
                     Delivered::Message(message) if message.offset < end => {

@@ -109,7 +109,10 @@ pub(crate) fn run(args: Args) -> i32 {
     match args.verb {
         Verb::Set(args) => exit_code("schedule set", set(&args)),
         Verb::List(args) => {
-            let printed = args.shown.print("schedule list", &args.connection, |client, out| list(client, &args, out));
+            let printed = args
+                .connection
+                .connect_to_logs()
+                .and_then(|client| args.shown.print("schedule list", client, |client, out| list(client, &args, out)));
             exit_code("schedule list", printed)
         }
         Verb::Pause(named) => exit_code("schedule pause", pause(&named)),
@@ -124,8 +127,8 @@ fn set(args: &SetArgs) -> Result<(), Failure> {
     let mut recurring = Recurring::new(&args.cron, args.body.as_bytes()).zone(&args.zone).priority(args.priority);
     recurring.skips_overlap = args.overlap == Overlap::Skip;
     (recurring.key, recurring.headers) = (args.key.as_deref().map(str::as_bytes), &args.headers);
-    let mut client = connection.connect()?.with_partitions();
-    let schedule = client.set_schedule(Some(topic), name, &recurring)?;
+    let mut client = connection.connect()?;
+    let schedule = client.set_schedule(topic, name, &recurring)?;
     // `schedule set nightly reports` is valid, but was hardly meant so. This is only a hint, so an error is ignored.
     if topic == DEFAULT_TOPIC && !args.body.is_empty() && client.partitions(&args.body).is_ok() {
         let what = format!("\"{}\" is taken as the body of a job for the topic default", args.body);
@@ -157,9 +160,9 @@ fn tell(schedule: &Schedule, done: String) -> Result<(), Failure> {
 
 impl Named {
     /// Sends a request about the schedule. If the topic lacks it, the error names the topic that has it.
-    fn ask<T>(&self, request: fn(&mut Client, Option<&str>, &str) -> Result<T, Error>) -> Result<T, Failure> {
-        let mut client = self.connection.connect()?.with_partitions();
-        request(&mut client, Some(&self.topic), &self.name).map_err(|error| {
+    fn ask<T>(&self, request: fn(&mut Client, &str, &str) -> Result<T, Error>) -> Result<T, Failure> {
+        let mut client = self.connection.connect()?;
+        request(&mut client, &self.topic, &self.name).map_err(|error| {
             if error.known_cause() == Some(Cause::NoSchedule)
                 && let Ok(all) = client.all_schedules()
                 && let Some(other) = all.iter().find(|other| other.name == self.name)
@@ -190,7 +193,7 @@ fn resume(named: &Named) -> Result<(), Failure> {
 
 fn run_now(named: &Named) -> Result<(), Failure> {
     let receipt = named.ask(Client::run_schedule)?;
-    let job = receipt.position().map_or(receipt.offset.to_string(), |position| position.to_string());
+    let job = receipt.position;
     say(format_args!("published job {job} of {}, {}", named.topic, receipt.level.as_str()))
 }
 
@@ -231,7 +234,7 @@ fn beginning(value: &[u8]) -> String {
 
 fn list(client: &mut Client, args: &ListArgs, out: &mut dyn Write) -> Result<(), Failure> {
     let all = match &args.topic {
-        Some(topic) => client.schedules(Some(topic))?,
+        Some(topic) => client.schedules(topic)?,
         None => client.all_schedules()?,
     };
     if args.shown.json {

@@ -50,7 +50,7 @@ pub(crate) fn run(args: Args) -> i32 {
 /// Returns whether damage is left.
 fn scrub(args: &Args) -> Result<bool, Failure> {
     const PAUSE: Duration = Duration::from_millis(200);
-    let mut client = args.connection.connect()?;
+    let mut client = args.connection.connect_to_logs()?;
     let healed_before = if args.now { Counters::ask(&mut client)?.healed_files } else { 0 };
     let mut status = client.scrub(args.now)?;
     if args.now {

@@ -3,6 +3,7 @@
 use super::failure::{Failure, Unreplicated, exit_code, say};
 use super::place::TopicAddress;
 use super::{escape, time};
+use crate::single_log;
 use plimsoll_client::{Client, Code, Error, KAFKA_GROUP_PREFIX, Partition, Position, SeekTo, TopicStatus};
 
 /// Move a group to another place
@@ -49,14 +50,14 @@ fn target(text: &str) -> Result<Target, String> {
 /// The offset of a place in the log that `status` describes.
 pub(crate) fn offset_of(client: &mut Client, status: &TopicStatus, to: SeekTo) -> Result<u64, Error> {
     match to {
-        SeekTo::Offset(offset) => Ok(offset),
+        SeekTo::Position(Position { offset, .. }) => Ok(offset),
         SeekTo::Start => Ok(status.start),
         // The records of an open Kafka transaction are durable, but can't be read yet.
-        SeekTo::End => match client.find_time(Some(&status.topic), i64::MAX) {
+        SeekTo::End => match single_log::find_time(client, &status.topic, i64::MAX) {
             Err(Error::Broker(_)) => Ok(status.durable),
             found => found,
         },
-        SeekTo::TimeMs(time_ms) => client.find_time(Some(&status.topic), time_ms),
+        SeekTo::TimeMs(time_ms) => single_log::find_time(client, &status.topic, time_ms),
     }
 }
 
@@ -68,7 +69,7 @@ pub(crate) fn seek_to(text: &str) -> Result<SeekTo, String> {
     match text {
         "start" => Ok(SeekTo::Start),
         "end" => Ok(SeekTo::End),
-        _ => (text.parse().ok().map(SeekTo::Offset))
+        _ => (text.parse().ok().map(single_log::at_offset))
             .or_else(|| time::date(text).map(SeekTo::TimeMs))
             .ok_or_else(|| "write an offset, start, end, or time=2026-01-31T12:00:00Z".to_owned()),
     }
@@ -81,9 +82,9 @@ pub(crate) fn run(args: Args) -> i32 {
 
 fn seek(args: &Args) -> Result<(), Failure> {
     let (topic, to) = (&args.at.topic, combined(&args.to)?);
-    let mut client = args.at.connection.connect()?.with_partitions();
-    let logs = client.partition_list(topic)?;
-    if let Target::All(SeekTo::Offset(offset)) = to
+    let mut client = args.at.connection.connect()?;
+    let logs = client.partitions(topic)?;
+    if let Target::All(SeekTo::Position(Position { offset, .. })) = to
         && logs.iter().all(|log| log.name != *topic)
         && logs.len() > 1
     {
@@ -160,7 +161,7 @@ fn seek_kafka(client: &mut Client, topic: &str, name: &str, to: &Target) -> Resu
 fn seek_ordered(client: &mut Client, args: &Args, logs: &[Partition], to: &Target) -> Result<Vec<Position>, Failure> {
     let (topic, group) = (&args.at.topic, &args.group);
     let positions = match to {
-        Target::All(place) => return client.seek_all(Some(topic), group, *place).map_err(with_advice),
+        Target::All(place) => return client.seek(topic, group, *place).map_err(with_advice),
         Target::Positions(positions) => positions,
     };
     // Each position is a request of its own, so a typo has to be found before the first.
@@ -169,7 +170,7 @@ fn seek_ordered(client: &mut Client, args: &Args, logs: &[Partition], to: &Targe
     }
     let mut unreplicated = Unreplicated::default();
     for (done, position) in positions.iter().enumerate() {
-        if let Some(Err(error)) = unreplicated.note(client.seek_position(Some(topic), group, *position)) {
+        if let Some(Err(error)) = unreplicated.note(client.seek(topic, group, SeekTo::Position(*position))) {
             if done > 0 {
                 say(format_args!("group {group} is at {}", joined(&positions[..done])))?;
             }
@@ -187,7 +188,7 @@ fn check_position(client: &mut Client, topic: &str, logs: &[Partition], position
             "topic {topic} has no partition {partition}; nothing was changed; `plimsoll groups` lists the partitions"
         )));
     };
-    let TopicStatus { start, durable, .. } = client.status(Some(&log.name))?;
+    let TopicStatus { start, durable, .. } = client.status(&log.name)?;
     if (start..=durable).contains(&offset) {
         return Ok(());
     }
@@ -208,8 +209,8 @@ fn with_advice(error: Error) -> Failure {
 
 /// Whether the topic has this group or work queue. `None`: the user may not list them, but perhaps move them.
 fn is_listed(client: &mut Client, topic: &str, group: &str) -> Result<Option<bool>, Error> {
-    let names = client.groups(Some(topic)).and_then(|groups| {
-        let queues = client.queues(Some(topic))?.into_iter().map(|queue| queue.group);
+    let names = client.groups(topic).and_then(|groups| {
+        let queues = client.queues(topic)?.into_iter().map(|queue| queue.group);
         Ok(groups.into_iter().map(|known| known.group).chain(queues).collect::<Vec<_>>())
     });
     match names {
@@ -224,7 +225,7 @@ mod tests {
 
     #[test]
     fn places_are_read() {
-        assert_eq!(seek_to("12"), Ok(SeekTo::Offset(12)));
+        assert_eq!(seek_to("12"), Ok(single_log::at_offset(12)));
         assert_eq!(seek_to("end"), Ok(SeekTo::End));
         assert_eq!(seek_to("time=1500"), Ok(SeekTo::TimeMs(1500)));
         assert_eq!(seek_to("time=1970-01-01T00:00:02Z"), Ok(SeekTo::TimeMs(2000)));

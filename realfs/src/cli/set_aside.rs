@@ -9,6 +9,7 @@ use super::failure::{Failure, exit_code, messages, offsets, output, say};
 use super::table::Table;
 use super::{export, import};
 use crate::exit;
+use crate::text::borrowed;
 use plimsoll_client::{Client, Code};
 use plimsoll_core::format::set_aside::{self, OnlyHere};
 use plimsoll_core::format::topic_file::TopicToml;
@@ -135,7 +136,7 @@ fn import_all(data: &Path, connection: &Connection) -> Result<i32, Failure> {
         return say("nothing is set aside").map(|()| 0);
     }
     let connection = connection.for_primary()?;
-    let mut client = connection.connect()?;
+    let mut client = connection.connect_to_logs()?;
     // If the command is killed, the next one removes it.
     let dir = data.join(layout::SET_ASIDE);
     let spool = tempfile::Builder::new().suffix(REMOVED).tempdir_in(&dir).map_err(cannot("create a file in", &dir))?;
@@ -178,7 +179,8 @@ fn target(client: &mut Client, folder: &Path, only_here: &OnlyHere) -> Result<St
         let path = folder.join(layout::log_toml(&layout::topic(&names::folder(escaped))));
         let toml = fs::read(path).ok().and_then(|file| TopicToml::parse(&file).ok());
         let settings = toml.iter().flat_map(|toml| toml.settings.iter());
-        client.create_with(&topic, &settings.map(|(row, value)| (row.name, row.show(value))).collect::<Vec<_>>())?;
+        client
+            .create(&topic, &borrowed(&settings.map(|(row, value)| (row.name, row.show(value))).collect::<Vec<_>>()))?;
         say(format_args!("created {topic}"))?;
     }
     // If the topic's growth has not reached the store, each message goes to the partition of its key.

@@ -1,6 +1,5 @@
 //! How a verb shows its table: as text or JSON, with all columns, once or again and again.
 
-use super::connection::Connection;
 use super::failure::{Failure, complain, output};
 use super::values;
 use plimsoll_client::{Client, Error};
@@ -24,14 +23,13 @@ pub(crate) struct Shown {
 }
 
 impl Shown {
-    /// Connects, and prints what `write` makes. With `--watch` it never returns, unless the broker refuses the request.
+    /// Prints what `write` makes. With `--watch` it never returns, unless the broker refuses the request.
     pub(crate) fn print(
         &self,
         verb: &str,
-        connection: &Connection,
+        mut client: Client,
         write: impl Fn(&mut Client, &mut dyn Write) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        let mut client = connection.connect()?;
         let Some(interval) = self.watch else {
             let mut out = output();
             write(&mut client, &mut out)?;

@@ -62,20 +62,20 @@ fn status_of_standby(args: &Args, error: Error) -> Result<(), Failure> {
 }
 
 fn status(args: &Args) -> Result<(), Failure> {
-    args.shown.print("status", &args.connection, |client, out| {
+    args.shown.print("status", args.connection.connect_to_logs()?, |client, out| {
         let (mut topics, mut quarantined) = (Vec::new(), Vec::new());
         let served = args.topic.as_deref().map(|topic| ServedLogs::ask(client, Some(topic))).transpose()?;
         match &served {
             Some(served) => {
                 for log in &served.logs {
-                    topics.push(client.status(Some(log))?);
+                    topics.push(client.status(log)?);
                 }
             }
             None => {
-                for topic in client.topic_list()? {
+                for topic in client.topics()? {
                     match topic.quarantined {
                         Some(reason) => quarantined.push((topic.name, reason)),
-                        None => topics.push(client.status(Some(&topic.name))?),
+                        None => topics.push(client.status(&topic.name)?),
                     }
                 }
             }

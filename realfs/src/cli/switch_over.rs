@@ -3,7 +3,7 @@
 use super::connection::Connection;
 use super::failure::{Failure, exit_code, say};
 use super::values;
-use plimsoll_client::{Client, Code, Options};
+use plimsoll_client::{Client, Code, Features, Options};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -37,9 +37,9 @@ pub(crate) fn run(args: Args) -> i32 {
 
 fn switch_over(args: &Args) -> Result<(), Failure> {
     let both = args.connection.for_primary()?;
-    let successor = both.connect()?.switch_over()?;
+    let successor = both.connect_to_logs()?.switch_over()?;
     let (begun, options) = (Instant::now(), args.connection.options(Options::default())?);
-    let options = Options { reconnect_for: Duration::ZERO, on_wait: None, ..options };
+    let options = Options { reconnect_for: Duration::ZERO, on_wait: None, features: Features::SingleLogs, ..options };
     loop {
         // A standby closes the connection.
         let trouble = match Client::connect(&successor, options.clone()).and_then(|mut client| client.ping()) {

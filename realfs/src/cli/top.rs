@@ -9,7 +9,7 @@ use super::connection::Connection;
 use super::failure::{Failure, exit_code, output};
 use super::{escape, values};
 use crate::ages::Ages;
-use plimsoll_client::{Client, Options};
+use plimsoll_client::{Client, Features, Options};
 use ratatui::buffer::Buffer;
 use ratatui::crossterm::event::{self, Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use ratatui::layout::Rect;
@@ -63,9 +63,14 @@ pub(crate) fn run(args: Args) -> i32 {
 }
 
 fn top(args: Args) -> Result<(), Failure> {
-    let options = Options { reply_timeout: PATIENCE, start_timeout: Duration::ZERO, ..Options::default() };
+    let options = Options {
+        reply_timeout: PATIENCE,
+        start_timeout: Duration::ZERO,
+        features: Features::SingleLogs,
+        ..Options::default()
+    };
     let options = args.connection.options(options)?;
-    let mut client = Client::connect(&args.connection.address, options.clone())?.with_causes();
+    let mut client = Client::connect(&args.connection.address, options.clone())?;
     let mut ages = Ages::default();
     let first = Sample::take(&mut client, &mut ages)?;
     let address = client.current_address().to_owned();

@@ -7,6 +7,7 @@ use super::purge::{PurgeArgs, purge};
 use super::table::Table;
 use super::topic_settings::{Flag, flags};
 use super::{escape, topic_names, topics};
+use crate::text::borrowed;
 use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
 use plimsoll_core::format::layout;
@@ -168,15 +169,15 @@ pub(crate) fn run_create(args: &CreateArgs) -> i32 {
 }
 
 fn create(args: &CreateArgs) -> Result<(), Failure> {
-    let mut client = args.connection.connect()?;
+    let mut client = args.connection.connect_to_logs()?;
     // CREATE can be repeated, so its reply is the same for a topic that exists.
-    let existed = client.settings(Some(&args.topic)).is_ok();
-    client.create_with(&args.topic, &args.words.0).map_err(|error| match error {
+    let existed = client.settings(&args.topic).is_ok();
+    client.create(&args.topic, &borrowed(&args.words.0)).map_err(|error| match error {
         // The broker's advice names requests of the protocol.
         Error::Broker(refusal) if refusal.known_cause() == Some(Cause::OtherSettings) => Failure::Refused(format!(
             "{code} topic {name} already exists, with other settings; see `plimsoll topic show {word}`, and use \
              `plimsoll topic alter {word}`",
-            code = refusal.bare_code(),
+            code = refusal.code.as_str(),
             name = args.topic,
             word = escape::shell_word(&args.topic)
         )),
@@ -190,7 +191,7 @@ fn create(args: &CreateArgs) -> Result<(), Failure> {
 
 fn has_priorities(client: &mut Client, topic: &str) -> Result<bool, Error> {
     let wanted = Setting::Priorities.definition().name;
-    Ok(client.settings(Some(topic))?.iter().any(|(name, value, _)| name == wanted && value != "0"))
+    Ok(client.settings(topic)?.iter().any(|(name, value, _)| name == wanted && value != "0"))
 }
 
 fn alter(args: &AlterArgs) -> Result<(), Failure> {
@@ -198,19 +199,16 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
         let flags = flags().map(|flag| format!("--{}", flag.name)).collect::<Vec<_>>().join(", ");
         return Err(Failure::Usage(format!("name a setting to change: {flags}")));
     }
-    let mut client = args.connection.connect()?;
+    let mut client = args.connection.connect_to_logs()?;
     let counts = [Setting::Partitions, Setting::Priorities].map(|setting| setting.definition().name);
     let sets_partitions = args.words.0.iter().any(|(name, _)| counts.contains(name));
     let count_before = if sets_partitions { client.partitions(&args.topic)?.len() } else { 0 };
     let had_priorities = sets_partitions && has_priorities(&mut client, &args.topic)?;
-    match args.force {
-        true => client.force_alter(&args.topic, &args.words.0)?,
-        false => client.alter(&args.topic, &args.words.0)?,
-    }
+    client.alter(&args.topic, &borrowed(&args.words.0), args.force)?;
     if sets_partitions {
         let logs = client.partitions(&args.topic)?;
         if logs.len() > count_before {
-            warn_of_new_dead_letter_logs(&mut client, &args.topic, &logs[count_before]);
+            warn_of_new_dead_letter_logs(&mut client, &args.topic, &logs[count_before].name);
         }
         warn_of_missing_queues(&mut client, &args.topic)?;
         warn_of_missing_groups(&mut client, &args.topic)?;
@@ -230,7 +228,7 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
 /// Redis's consumers read a stream through a work queue, and a stream is only one log of the dead letters.
 fn warn_of_new_dead_letter_logs(client: &mut Client, topic: &str, new_log: &str) {
     // This is only for a hint, so an error is ignored.
-    let queues = client.queues(Some(&layout::dead_letters(topic))).unwrap_or_default();
+    let queues = client.queues(&layout::dead_letters(topic)).unwrap_or_default();
     if queues.iter().any(|queue| queue.group != REDRIVE_QUEUE) {
         let advice = format!("a Redis client must also read the stream of each partition, such as {new_log}.dead");
         complain("topic alter", format_args!("warning: {topic}.dead has consumers; {advice}"));
@@ -239,7 +237,7 @@ fn warn_of_new_dead_letter_logs(client: &mut Client, topic: &str, new_log: &str)
 
 /// A new partition lacks the work queues that are not of the whole topic, so nobody would run the jobs that go there.
 fn warn_of_missing_queues(client: &mut Client, topic: &str) -> Result<(), Error> {
-    let all = each_partition(client, topic, |client, name| client.queues(Some(name)))?;
+    let all = each_partition(client, topic, |client, name| client.queues(name))?;
     let [(_, first), .., (name, last)] = &all[..] else { return Ok(()) };
     for queue in first.iter().map(|queue| &queue.group).filter(|queue| last.iter().all(|other| other.group != **queue))
     {
@@ -254,7 +252,7 @@ fn warn_of_missing_groups(client: &mut Client, topic: &str) -> Result<(), Error>
     if !retains_consumed(client, topic)? {
         return Ok(());
     }
-    let all = each_partition(client, topic, |client, name| client.groups(Some(name)))?;
+    let all = each_partition(client, topic, |client, name| client.groups(name))?;
     let [(_, first), .., (name, last)] = &all[..] else { return Ok(()) };
     for group in first.iter().map(|group| &group.group) {
         if last.iter().all(|other| other.group != *group) {
@@ -266,12 +264,12 @@ fn warn_of_missing_groups(client: &mut Client, topic: &str) -> Result<(), Error>
 }
 
 fn retains_consumed(client: &mut Client, topic: &str) -> Result<bool, Error> {
-    let settings = client.settings(Some(topic))?;
+    let settings = client.settings(topic)?;
     Ok(settings.iter().any(|(name, value, _)| name == "retain-consumed" && value == "yes"))
 }
 
 fn show(args: &ShowArgs) -> Result<(), Failure> {
-    let shown = args.connection.connect()?.settings(Some(&args.topic))?;
+    let shown = args.connection.connect_to_logs()?.settings(&args.topic)?;
     if args.json {
         let object = |(name, value, origin): &(String, String, String)| {
             let value = value.parse::<u64>().map_or_else(|_| serde_json::Value::from(value.as_str()), Into::into);
@@ -306,7 +304,11 @@ fn delete(args: &DeleteArgs) -> Result<(), Failure> {
         };
         return Err(Failure::Usage(format!("{what}; confirm with --yes")));
     }
-    args.connection.connect()?.with_partitions().delete(topic, group.as_deref())?;
+    let mut client = args.connection.connect()?;
+    match group {
+        Some(group) => client.delete_group(topic, group)?,
+        None => client.delete(topic)?,
+    }
     match group {
         Some(group) => say(format_args!("deleted group {group} of {topic}")),
         None => say(format_args!("deleted {topic}")),

@@ -1,7 +1,8 @@
 //! Completes the name of a topic in a shell.
 
+use crate::single_log;
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate};
-use plimsoll_client::{Client, Options};
+use plimsoll_client::{Client, Features, Options};
 use std::ffi::OsStr;
 use std::time::Duration;
 
@@ -21,9 +22,11 @@ fn complete(begun: &OsStr) -> Vec<CompletionCandidate> {
         connect_timeout: PATIENCE,
         reply_timeout: PATIENCE,
         start_timeout: Duration::ZERO,
+        features: Features::SingleLogs,
         ..Options::default()
     };
-    let topics = Client::connect(&address, options).and_then(|mut client| client.topics()).unwrap_or_default();
+    let topics =
+        Client::connect(&address, options).and_then(|mut client| single_log::names(&mut client)).unwrap_or_default();
     let begun = begun.to_string_lossy();
     topics
         .into_iter()

@@ -4,6 +4,7 @@ use super::connection::Connection;
 use super::escape;
 use super::failure::{Failure, exit_code, output};
 use super::partitions::{Owners, merge_rows};
+use crate::single_log;
 use std::io::Write;
 
 /// List the topics, one name on each line
@@ -32,8 +33,8 @@ pub(crate) fn run(args: Args) -> i32 {
 }
 
 fn topics(args: &Args) -> Result<(), Failure> {
-    let mut client = args.connection.connect()?;
-    let mut names = client.topics()?;
+    let mut client = args.connection.connect_to_logs()?;
+    let mut names = single_log::names(&mut client)?;
     let lists_partitions = args.partitions || (args.json && !args.no_partitions);
     if !lists_partitions {
         let owners = Owners::ask(&mut client, names.iter().map(String::as_str))?;

@@ -46,7 +46,10 @@ pub(crate) struct Args {
 pub(crate) fn run(args: Args) -> i32 {
     let result = match &args.id {
         Some(id) if args.abort => abort(&args, id),
-        _ => args.shown.print("transactions", &args.connection, |client, out| list(client, &args, out)),
+        _ => args
+            .connection
+            .connect_to_logs()
+            .and_then(|client| args.shown.print("transactions", client, |client, out| list(client, &args, out))),
     };
     exit_code("transactions", result)
 }
@@ -56,7 +59,7 @@ fn abort(args: &Args, id: &str) -> Result<(), Failure> {
         let message = format!("this discards the records of the open transaction of {id}; confirm with --yes");
         return Err(Failure::Usage(message));
     }
-    if !args.connection.connect()?.abort_kafka_transaction(id, args.serial)? {
+    if !args.connection.connect_to_logs()?.abort_kafka_transaction(id, args.serial)? {
         let which = args.serial.map(|serial| format!(" with serial {serial}")).unwrap_or_default();
         let message = format!("{id} has no open transaction{which}; plimsoll transactions lists the open ones");
         return Err(Failure::Refused(message));
@@ -122,7 +125,7 @@ pub(super) fn blockers(client: &mut Client) -> Result<Vec<Blocker>, Error> {
         for place in partitions {
             let Some(first_offset) = place.first_offset else { continue };
             if !logs.contains_key(&place.topic) {
-                logs.insert(place.topic.clone(), unless_refused(client.partition_list(&place.topic))?);
+                logs.insert(place.topic.clone(), unless_refused(client.partitions(&place.topic))?);
             }
             if let Some(log) = logs[&place.topic].iter().find(|log| log.index == place.partition) {
                 let (topic, log, id) = (place.topic, log.name.clone(), id.clone());

@@ -356,7 +356,7 @@ fn list(args: &ListArgs) -> Result<(), Failure> {
 }
 
 fn ask_for_provisioned(address: &str, security: &Security) -> Result<Vec<KafkaUser>, Failure> {
-    Ok(Connection::new(address.to_owned(), security.clone()).connect()?.kafka_users()?)
+    Ok(Connection::new(address.to_owned(), security.clone()).connect_to_logs()?.kafka_users()?)
 }
 
 /// Asks for a new password on the terminal, or reads it from standard input.

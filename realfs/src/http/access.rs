@@ -3,7 +3,7 @@
 use super::answer::Refusal;
 use super::caller::Caller;
 use crate::server::{Connector, connect_as_operator};
-use plimsoll_client::{AsyncClient, Client, Error, Login, Options};
+use plimsoll_client::{AsyncClient, Client, Error, Features, Login, Options};
 use plimsoll_core::access::METRICS_PEER;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
@@ -30,10 +30,17 @@ impl Access {
     /// A connection on which the caller's requests are sent. This is the only place that puts an identity on a connection. The
     /// broker decides what this caller may do.
     pub(super) fn connect(&self, caller: &Caller) -> Result<Client, Refusal> {
-        let (stream, options) = self.stream_for(caller)?;
-        let mut client = Client::over(stream, BROKER, options).map_err(|error| Refusal::at_sign_in(&error))?;
-        client.enable_job_details();
-        Ok(client.with_causes())
+        self.connect_with(caller, Features::All)
+    }
+
+    /// As [`Access::connect`], for a route that goes through the logs of a topic itself.
+    pub(super) fn connect_to_logs(&self, caller: &Caller) -> Result<Client, Refusal> {
+        self.connect_with(caller, Features::SingleLogs)
+    }
+
+    fn connect_with(&self, caller: &Caller, features: Features) -> Result<Client, Refusal> {
+        let (stream, options) = self.stream_for(caller, features)?;
+        Client::over(stream, BROKER, options).map_err(|error| Refusal::at_sign_in(&error))
     }
 
     pub(super) fn lacks_store(&self) -> bool {
@@ -49,12 +56,9 @@ impl Access {
     }
 
     /// As [`Access::connect`], for a client that does not block.
-    pub(super) async fn connect_async(&self, caller: &Caller) -> Result<AsyncClient, Refusal> {
-        let (stream, options) = self.stream_for(caller)?;
-        let mut client =
-            AsyncClient::over(stream, BROKER, options).await.map_err(|error| Refusal::at_sign_in(&error))?;
-        client.enable_job_details();
-        Ok(client.with_causes())
+    pub(super) async fn connect_async(&self, caller: &Caller, features: Features) -> Result<AsyncClient, Refusal> {
+        let (stream, options) = self.stream_for(caller, features)?;
+        AsyncClient::over(stream, BROKER, options).await.map_err(|error| Refusal::at_sign_in(&error))
     }
 
     /// As [`Access::connect`], with the error of the client.
@@ -84,12 +88,12 @@ impl Access {
 
     fn open_as(&self, peer: String, login: Option<Login>) -> Result<Client, Error> {
         let (stream, options) = self.stream(peer, login)?;
-        Ok(Client::over(stream, BROKER, options)?.with_causes())
+        Client::over(stream, BROKER, options)
     }
 
-    fn stream_for(&self, caller: &Caller) -> Result<(UnixStream, Options), Error> {
+    fn stream_for(&self, caller: &Caller, features: Features) -> Result<(UnixStream, Options), Error> {
         let (stream, options) = self.stream(format!("{}/http", caller.peer), caller.login.clone())?;
-        Ok((stream, Options { reply_timeout: REQUEST_PATIENCE, ..options }))
+        Ok((stream, Options { reply_timeout: REQUEST_PATIENCE, features, ..options }))
     }
 
     fn stream(&self, peer: String, login: Option<Login>) -> Result<(UnixStream, Options), Error> {

@@ -121,7 +121,7 @@ impl Refusal {
                     Some(Cause::NotConfigured) => StatusCode::CONFLICT,
                     _ => status_of(refused.known()),
                 },
-                code: refused.bare_code().to_owned(),
+                code: refused.code.as_str().to_owned(),
                 cause: refused.known_cause(),
                 field: None,
                 sentence: refused.sentence.clone(),

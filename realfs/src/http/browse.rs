@@ -7,6 +7,8 @@ use super::answer::{CompleteRequest, Refusal};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::search::Filter;
 use super::{Gateway, body};
+use crate::single_log;
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Code, Delivered, Error, Partition};
 use plimsoll_core::format::producers::id_of_text;
 use serde::Deserialize;
@@ -46,9 +48,9 @@ struct Search {
 /// `/api/browse`. `next` is null after the last message, and `left` counts the offsets that were not looked at yet.
 pub(super) fn list(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let search: Search = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect(&asked.caller)?;
+    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
-    let mut partitions = client.partition_list(&search.topic)?;
+    let mut partitions = client.partitions(&search.topic)?;
     partitions.retain(|partition| search.covers(partition));
     let is_filtered = search.key.is_some() || search.text.is_some() || search.job.is_some();
     let batch_size = if is_filtered { READ_AHEAD } else { max }.div_ceil(partitions.len().max(1)) as u64;
@@ -101,10 +103,10 @@ impl Search {
 
     /// The offsets of a log that are left to look at.
     fn range(&self, client: &mut Client, log: &str) -> Result<Range<u64>, Error> {
-        let status = client.status(Some(log))?;
+        let status = client.status(log)?;
         let mut range = status.start.max(self.from)..status.durable;
         if let Some(time_ms) = self.time_ms {
-            range.start = range.start.max(client.find_time(Some(log), time_ms)?);
+            range.start = range.start.max(single_log::find_time(client, log, time_ms)?);
         }
         match self.cursor.as_ref().and_then(|cursor| cursor.get(log)) {
             Some(&offset) if self.newest_first => range.end = range.end.min(offset),
@@ -173,7 +175,7 @@ impl LogReader<'_> {
         let job = job.as_ref().map(|name| (Filter::new(Some(name), None, false), id_of_text(name.as_bytes())));
         // The reply is empty if the rest of the log is not visible yet.
         let (mut entries, mut next) = (Vec::new(), self.unread.end);
-        for delivered in client.read(Some(&self.partition.name), from, max, true)?.iter() {
+        for delivered in client.read(&self.partition.name, Position::bare(from), max, 0, true)?.iter() {
             match delivered {
                 Delivered::Gap { next: end, .. } => next = end,
                 Delivered::Message(message) => {
@@ -195,7 +197,7 @@ impl LogReader<'_> {
     /// Moves past the next message. Returns it if it is searched for and still there.
     fn take(&mut self, client: &mut Client) -> Result<Option<Value>, Error> {
         let Some(Entry { offset, is_match: true, .. }) = self.ahead.pop_front() else { return Ok(None) };
-        let shown = match client.read(Some(&self.partition.name), offset, 1, true) {
+        let shown = match client.read(&self.partition.name, Position::bare(offset), 1, 0, true) {
             Ok(batch) => batch.iter().find_map(|delivered| match delivered {
                 Delivered::Message(message) if message.offset == offset => Some(messages::shown(&message, false)),
                 _ => None,

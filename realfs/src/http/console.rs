@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 /// A list that the broker refuses is empty, and `errors` says why. The page matters most when something is wrong.
 pub(super) fn describe(client: &mut Client) -> Result<Value, Error> {
     let (mut partitions, mut groups, mut errors) = (Vec::new(), Vec::new(), Vec::new());
-    for log in unless_refused(client.topic_list(), &mut errors)? {
+    for log in unless_refused(client.topics(), &mut errors)? {
         if let Some(topic) = log.topic {
             partitions.push(json!({ "log": log.name, "topic": topic, "index": log.partition }));
         }

@@ -4,11 +4,11 @@
 //! those of the topic of dead letters.
 
 use super::answer::{Done, Refusal};
-use super::api::{Actions, Scope, Settlement, Targets};
+use super::api::{Actions, PooledConnection, Settlement};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
 use super::search::Filter;
-use plimsoll_client::{AsyncClient, Batch, Delivered, Error, Failed, Message, Position};
+use plimsoll_client::{AsyncClient, Batch, Delivered, Error, Failed, FailedPage, Message, Position};
 use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -41,15 +41,14 @@ struct Chosen {
 }
 
 impl Chosen {
-    fn scope(&self) -> Scope {
-        if self.own_log { Scope::Topic } else { Scope::OneLog }
+    /// Only a connection that knows partitions may name a topic that has several.
+    async fn client(&self, actions: Actions<'_>) -> Result<PooledConnection, Refusal> {
+        if self.own_log { actions.client().await } else { actions.log_client().await }
     }
 
     async fn read<'a>(&self, client: &'a mut AsyncClient, from: u64, max: u64) -> Result<Batch<'a>, Error> {
-        match self.own_log {
-            true => client.failed_in_own_log(Some(&self.topic), &self.which(), from, max, false).await,
-            false => client.failed(Some(&self.topic), &self.which(), from, max).await,
-        }
+        let page = FailedPage { own_log: self.own_log, ..FailedPage::new(from, max) };
+        client.failed(&self.topic, &self.which(), page).await
     }
 
     /// The broker's search for a text decodes nothing, so [`Chosen::filter`] does that search.
@@ -75,7 +74,7 @@ impl Chosen {
     /// Goes through some letters at a time. Without a settlement it only counts them.
     async fn walk(&self, actions: Actions<'_>, settlement: Option<Settlement>) -> Result<Walked, Refusal> {
         // An empty range sends no request, but a wrong password must be refused.
-        actions.client(self.scope()).await?;
+        self.client(actions).await?;
         let (begun, mut count, mut from) = (Instant::now(), 0, self.from);
         while self.end.is_none_or(|end| from < end) {
             if begun.elapsed() > SEARCHING {
@@ -86,8 +85,9 @@ impl Chosen {
             count += match settlement.filter(|_| !offsets.is_empty()) {
                 None => offsets.len() as u64,
                 Some(settlement) => {
-                    let (which, only) = (Failed { key: None, ..self.which() }, Targets::Offsets(offsets));
-                    actions.settle_failed(settlement, self.scope(), &self.topic, &which, Some(&only)).await?
+                    let which = Failed { key: None, ..self.which() };
+                    let only = Vec::from_iter(offsets.into_iter().map(Position::bare));
+                    settlement.apply(&mut *self.client(actions).await?, &self.topic, &which, Some(&only)).await?
                 }
             };
         }
@@ -96,7 +96,7 @@ impl Chosen {
 
     /// The offsets of some chosen letters, and that of the last letter that was read.
     async fn next_offsets(&self, actions: Actions<'_>, from: u64) -> Result<(Vec<u64>, Option<u64>), Refusal> {
-        let (mut client, filter) = (actions.client(self.scope()).await?, self.filter()?);
+        let (mut client, filter) = (self.client(actions).await?, self.filter()?);
         let batch = self.read(&mut client, from, AT_ONCE).await?;
         let chosen = self.letters(&batch).filter(|letter| filter.matches_letter(letter)).map(|letter| letter.offset);
         Ok((chosen.collect(), self.letters(&batch).last().map(|letter| letter.offset)))
@@ -114,7 +114,7 @@ struct Walked {
 pub(super) async fn list(call: PageCall) -> Result<Value, Refusal> {
     let chosen: Chosen = call.body()?;
     let (max, filter) = (chosen.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX), chosen.filter()?);
-    let mut client = call.actions().client(chosen.scope()).await?;
+    let mut client = chosen.client(call.actions()).await?;
     let read_max = if chosen.text.is_some() { SEARCHED_AT_ONCE } else { max as u64 };
     let batch = chosen.read(&mut client, chosen.from, read_max).await?;
     let (mut letters, mut next) = (Vec::new(), None);
@@ -147,9 +147,8 @@ struct FailedJob {
 /// `/api/retry-job` and `/api/discard-job`: for the page of one job, which knows its position and not its letter.
 pub(super) async fn settle_job(call: PageCall, settlement: Settlement) -> Result<Done, Refusal> {
     let FailedJob { topic, queue, partition, offset } = call.body()?;
-    let only = Targets::Positions(vec![Position::new(partition, offset)]);
-    let count =
-        call.actions().settle_failed(settlement, Scope::Topic, &topic, &Failed::of(&queue), Some(&only)).await?;
+    let (mut client, only) = (call.actions().client().await?, [Position::new(partition, offset)]);
+    let count = settlement.apply(&mut client, &topic, &Failed::of(&queue), Some(&only)).await?;
     let (topic, queue) = (FieldValue::Text(topic), FieldValue::Text(queue));
     let told = vec![("topic", topic), ("queue", queue), ("jobs", FieldValue::Number(count))];
     Ok(Done { answer: json!({ "count": count }), told })

@@ -100,10 +100,9 @@ impl History {
     }
 }
 
-fn measure(client: Client) -> Result<(Vec<Measured>, Owners), Error> {
-    let mut client = client.with_partitions();
+fn measure(mut client: Client) -> Result<(Vec<Measured>, Owners), Error> {
     let all = client.metrics()?;
-    let owners = client.topic_list()?.into_iter().filter_map(|log| Some((log.name, log.topic?))).collect();
+    let owners = client.topics()?.into_iter().filter_map(|log| Some((log.name, log.topic?))).collect();
     Ok((all, owners))
 }
 

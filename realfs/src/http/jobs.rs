@@ -1,7 +1,6 @@
 //! The jobs of a work queue that are ready, blocked, scheduled, running, retrying or done, each with its message.
 
 use super::answer::{CompleteRequest, Done, Refusal};
-use super::api::{Scope, Targets};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
 use super::search::Filter;
@@ -52,7 +51,7 @@ type Job = (u64, Value);
 /// `/api/jobs`. As in `messages.rs`, one request searches for a limited time. `next` is null behind the last job.
 pub(super) fn list(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let search: Search = body::parse(&asked.body)?;
-    let (mut client, begun) = (gateway.access.connect(&asked.caller)?, Instant::now());
+    let (mut client, begun) = (gateway.access.connect_to_logs(&asked.caller)?, Instant::now());
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
     let is_search = search.key.is_some() || search.text.is_some();
     let filter = Filter::new(search.key.as_deref(), search.text.as_deref(), search.ignore_case);
@@ -83,13 +82,12 @@ impl Search {
     /// Some jobs of the tab by offset, and where more may be. The broker has one list of those that were never delivered, and
     /// one of the others.
     fn jobs(&self, client: &mut Client) -> Result<(Vec<Job>, Option<u64>), Error> {
-        let (topic, max) = (Some(self.topic.as_str()), AT_ONCE as u64);
+        let (topic, max) = (self.topic.as_str(), AT_ONCE as u64);
         let waiting = match self.state {
             Tab::Ready | Tab::Blocked => client.due(topic, &self.queue, self.from, max)?,
             Tab::Scheduled => client.scheduled(topic, &self.queue, self.from, max)?,
             Tab::Running | Tab::Retrying => Vec::new(),
         };
-        client.enable_run_times();
         let pending = client.pending(topic, &self.queue, self.from, max)?;
         let lasts = [waiting.get(AT_ONCE - 1).map(|job| job.offset), pending.get(AT_ONCE - 1).map(|job| job.offset)];
         let next = lasts.into_iter().flatten().min().map(|last| last + 1);
@@ -121,7 +119,7 @@ fn find_message(
     filter: &Filter<'_>,
     error: Option<&str>,
 ) -> Result<Option<Value>, Error> {
-    Ok(client.read(Some(log), offset, 1, true)?.iter().find_map(|delivered| match delivered {
+    Ok(client.read(log, Position::bare(offset), 1, 0, true)?.iter().find_map(|delivered| match delivered {
         Delivered::Message(message) if message.offset == offset && filter.matches_job(&message, error) => {
             Some(messages::shown(&message, false))
         }
@@ -180,12 +178,12 @@ struct DoneSearch {
 /// `/api/done`: the latest jobs of all partitions that were confirmed, the newest first. `next` is as in [`list`].
 pub(super) fn done(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let DoneSearch { topic, queue, from, key, text, ignore_case, max } = body::parse(&asked.body)?;
-    let (mut client, begun) = (gateway.access.connect(&asked.caller)?.with_partitions(), Instant::now());
+    let (mut client, begun) = (gateway.access.connect(&asked.caller)?, Instant::now());
     let max = max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
     let (filter, is_search) =
         (Filter::new(key.as_deref(), text.as_deref(), ignore_case), key.is_some() || text.is_some());
     let wanted = if is_search { AT_ONCE } else { from.saturating_add(max + 1).min(AT_ONCE) };
-    let (jobs, logs) = (client.done(Some(&topic), &queue, wanted as u64)?, client.partition_list(&topic)?);
+    let (jobs, logs) = (client.done(&topic, &queue, wanted as u64)?, client.partitions(&topic)?);
     let (mut found, mut next, mut may_read) = (Vec::new(), None, true);
     for (index, job) in jobs.into_iter().enumerate().skip(from) {
         if found.len() == max || (index > from && begun.elapsed() > SEARCHING) {
@@ -223,10 +221,10 @@ struct JobName {
 /// `/api/job`: what has become of one job.
 pub(super) fn steps(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let JobName { topic, position, id } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect(&asked.caller)?;
+    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
     let steps = match (position.map(|text| text.parse()), id) {
-        (Some(Ok(position)), None) => client.job(Some(&topic), position)?,
-        (None, Some(id)) => client.job_with_id(Some(&topic), &id)?,
+        (Some(Ok(position)), None) => client.job(&topic, plimsoll_client::JobName::Position(position))?,
+        (None, Some(id)) => client.job(&topic, plimsoll_client::JobName::Id(&id))?,
         _ => return Err(Refusal::invalid("position", "write a position such as 0:17, or give an id")),
     };
     Ok(json!({ "steps": steps.iter().map(job_steps::object).collect::<Value>() }))
@@ -245,22 +243,22 @@ struct SearchPart {
 /// `/api/search-jobs`: one request of the broker's search, so that the page can show progress and can stop.
 pub(super) fn search(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let SearchPart { topic, name, partition, from } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect(&asked.caller)?;
+    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
     let wanted = JobSearch::new().id(&name).key(name.as_bytes());
     let Searched { found, retries, next, left } =
-        client.search_jobs_from(Some(&topic), Position::new(partition, from), &wanted)?;
+        client.search_jobs_from(&topic, Position::new(partition, from), &wanted)?;
     // The page knows only the partitions that are served and measured, and must not skip the others.
-    let partitions = client.partition_list(&topic)?.len();
+    let partitions = client.partitions(&topic)?.len();
     Ok(json!({ "found": found, "retries": retries, "next": next, "left": left, "partitions": partitions }))
 }
 
 /// Lets jobs run now that wait for a time.
 pub(super) fn promote(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     let ChosenJobs { topic, queue, offsets } = body::parse(&asked.body)?;
-    let (mut client, mut promoted) = (gateway.access.connect(&asked.caller)?, 0);
+    let (mut client, mut promoted) = (gateway.access.connect_to_logs(&asked.caller)?, 0);
     let mut not_replicated = Ok(());
     for offset in offsets {
-        match client.promote(Some(&topic), &queue, offset) {
+        match client.promote(&topic, &queue, Position::bare(offset)) {
             // That says that the request has taken effect, so it must do that for all jobs.
             Err(error) if error.is(plimsoll_client::Code::NotReplicated) => not_replicated = Err(error),
             result => promoted += u64::from(result?),
@@ -286,7 +284,8 @@ struct ChosenJobs {
 /// Takes jobs that no consumer has out of a work queue.
 pub(super) async fn cancel(call: PageCall) -> Result<Done, Refusal> {
     let ChosenJobs { topic, queue, offsets } = call.body()?;
-    let cancelled = call.actions().cancel(Scope::OneLog, &topic, &queue, &Targets::Offsets(offsets)).await?;
+    let jobs = Vec::from_iter(offsets.into_iter().map(Position::bare));
+    let cancelled = call.actions().log_client().await?.cancel(&topic, &queue, &jobs).await?;
     Ok(Done {
         answer: json!({ "cancelled": cancelled }),
         told: vec![

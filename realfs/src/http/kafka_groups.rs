@@ -16,7 +16,7 @@ struct Named {
 /// `/api/kafka-group`.
 pub(super) fn describe(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let Named { group } = body::parse(&asked.body)?;
-    let group = gateway.access.connect(&asked.caller)?.kafka_group(&group)?;
+    let group = gateway.access.connect_to_logs(&asked.caller)?.kafka_group(&group)?;
     let (mut members, mut offsets) = (Vec::new(), Vec::new());
     for member in &group.members {
         let assigned: Vec<_> = member.assigned.iter().map(|one| (&one.topic, one.partition)).collect();
@@ -47,7 +47,7 @@ struct Reset {
 /// `/api/reset-kafka-group`.
 pub(super) fn reset(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     let Reset { topic, group, to } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect(&asked.caller)?;
+    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
     let commits = match to.parse::<Position>() {
         Ok(position) => client.reset_kafka_group_to(&topic, &group, &[position])?,
         Err(_) => client.reset_kafka_group(&topic, &group, operations::place(&to)?)?,
@@ -59,6 +59,6 @@ pub(super) fn reset(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, 
 /// `/api/delete-kafka-group`.
 pub(super) fn delete(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     let Named { group } = body::parse(&asked.body)?;
-    gateway.access.connect(&asked.caller)?.delete_kafka_group(&group)?;
+    gateway.access.connect_to_logs(&asked.caller)?.delete_kafka_group(&group)?;
     Ok(Done { answer: json!({ "deleted": group }), told: vec![("group", FieldValue::Text(group))] })
 }

@@ -133,7 +133,7 @@ impl Measures {
         kept: &mut Option<Client>,
         ages: &mut Ages,
     ) -> Measurement {
-        let usual = kept.take().map_or_else(|| connect().map(Client::with_partitions), Ok);
+        let usual = kept.take().map_or_else(|| connect(), Ok);
         let mut console = None;
         let mut ask = |client: Result<Client, Error>| -> Result<Vec<Measured>, Error> {
             let mut client = client?;
@@ -146,9 +146,7 @@ impl Measures {
             Ok(all)
         };
         let asked = match ask(usual) {
-            Err(error) if error.is(Code::TooManyConnections) => {
-                ask(self.access.open_in_reserve(caller).map(Client::with_partitions))
-            }
+            Err(error) if error.is(Code::TooManyConnections) => ask(self.access.open_in_reserve(caller)),
             asked => asked,
         };
         let (mut all, trouble) = match asked {

@@ -6,6 +6,8 @@
 use super::answer::{CompleteRequest, Refusal};
 use super::search::Filter;
 use super::{Gateway, body};
+use crate::single_log;
+use plimsoll_client::Position;
 use plimsoll_client::{Delivered, Message};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -43,12 +45,12 @@ struct Search {
 /// `/api/messages`.
 pub(super) fn search(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let search: Search = body::parse(&asked.body)?;
-    let topic = Some(search.topic.as_str());
+    let topic = search.topic.as_str();
     let begun = Instant::now();
-    let mut client = gateway.access.connect(&asked.caller)?;
+    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
     let status = client.status(topic)?;
     let from = match search.time_ms {
-        Some(time_ms) => client.find_time(topic, time_ms)?,
+        Some(time_ms) => single_log::find_time(&mut client, topic, time_ms)?,
         None => search.from,
     };
     let first = from.clamp(status.start, status.durable);
@@ -59,7 +61,7 @@ pub(super) fn search(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value
     while next < status.durable && found.len() < max && begun.elapsed() < SEARCHING {
         let before = next;
         let at_once = if is_search { AT_ONCE } else { (max - found.len()) as u64 };
-        for delivered in client.read(topic, next, at_once, true)?.iter() {
+        for delivered in client.read(topic, Position::bare(next), at_once, 0, true)?.iter() {
             match delivered {
                 Delivered::Message(message) => {
                     next = message.offset + 1;

@@ -3,12 +3,11 @@
 //! `pending`, `letters`, `redrive` and `discard` are there for programs. The page uses `jobs.rs` and `failed.rs` instead.
 
 use super::answer::{CompleteRequest, Done, Refusal};
-use super::api::Scope;
 use super::page_call::PageCall;
 use super::{Gateway, body, jobs};
 use crate::letters::{self, Letter, LetterFilter, Tally};
-use plimsoll_client::wire::encode_publish_with_nulls;
-use plimsoll_client::{Client, Code, Error, Level, Nulls, Publication, SeekTo};
+use plimsoll_client::wire::encode_publish;
+use plimsoll_client::{Client, Code, Error, Level, Nulls, Position, Publication, SeekTo};
 use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -17,10 +16,6 @@ use serde_json::{Value, json};
 const LISTED_MAX: usize = 200;
 /// How many letters are counted, and how many are moved by one request. The page asks again for the rest.
 const LETTERS_MAX: u64 = 10_000;
-
-fn connect(gateway: &Gateway, asked: &CompleteRequest) -> Result<Client, Refusal> {
-    gateway.access.connect(&asked.caller)
-}
 
 fn text(text: impl Into<String>) -> FieldValue {
     FieldValue::Text(text.into())
@@ -38,7 +33,7 @@ struct InQueue {
 /// Who has the messages of a work queue, for how long, and how often they were delivered.
 pub(super) fn pending(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let InQueue { topic, queue, from } = body::parse(&asked.body)?;
-    let pending = connect(gateway, asked)?.pending(Some(&topic), &queue, from, LISTED_MAX as u64)?;
+    let pending = gateway.access.connect_to_logs(&asked.caller)?.pending(&topic, &queue, from, LISTED_MAX as u64)?;
     Ok(json!({ "pending": pending.iter().map(jobs::shown).collect::<Vec<_>>() }))
 }
 
@@ -65,7 +60,7 @@ pub(super) async fn publish(call: PageCall) -> Result<Done, Refusal> {
     let nulls = Nulls { value: tombstone, ..Nulls::default() };
     call.actions().sign_in().await?;
     let mut request = Vec::new();
-    encode_publish_with_nulls(&mut request, Some(&topic), Level::Default, &message, &nulls)?;
+    encode_publish(&mut request, &topic, Level::Default, &Publication { nulls: &nulls, ..message })?;
     let refusal = |error: &Error| if error.is(Code::Halted) { Refusal::unknown() } else { Refusal::of(error) };
     let stored = call.actions().publish(Level::Default, request, refusal).await?;
     let (partition, offset) = (stored.position.partition, stored.position.offset);
@@ -100,7 +95,7 @@ pub(super) fn place(to: &str) -> Result<SeekTo, Error> {
         ("start", _) => Some(SeekTo::Start),
         ("end", _) => Some(SeekTo::End),
         (_, Some(time)) => time.parse().ok().map(SeekTo::TimeMs),
-        (offset, None) => offset.parse().ok().map(SeekTo::Offset),
+        (offset, None) => offset.parse().ok().map(Position::bare).map(SeekTo::Position),
     };
     let sentence = || format!("{to:?} is not start, end, an offset, or time= and milliseconds since 1970");
     place.ok_or_else(|| Error::Request(sentence()))
@@ -130,7 +125,8 @@ pub(super) async fn extend_queue(call: PageCall) -> Result<Done, Refusal> {
 pub(super) async fn seek(call: PageCall) -> Result<Done, Refusal> {
     let ToSeek { topic, group, to } = call.body()?;
     call.actions().sign_in().await?;
-    let offset = call.actions().seek(Scope::Topic, None, &topic, &group, place(&to)?).await?.committed;
+    let positions = call.actions().client().await?.seek(&topic, &group, place(&to)?).await?;
+    let offset = positions.first().map_or(0, |position| position.offset);
     Ok(Done {
         answer: json!({ "committed": offset }),
         told: vec![("topic", text(topic)), ("group", text(group)), ("committed", FieldValue::Number(offset))],
@@ -148,10 +144,10 @@ struct ToSteal {
 /// Takes messages from consumers that hang.
 pub(super) fn steal(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     let ToSteal { topic, queue, offsets } = body::parse(&asked.body)?;
-    let mut client = connect(gateway, asked)?;
+    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
     let mut taken = 0;
     for offset in offsets {
-        match client.steal(Some(&topic), &queue, offset) {
+        match client.steal(&topic, &queue, Position::bare(offset)) {
             Ok(()) => taken += 1,
             // It was confirmed or given back meanwhile.
             Err(error) if error.is(Code::NotReserved) => {}
@@ -174,7 +170,7 @@ struct InGroup {
 /// Deletes a group or a work queue in all partitions.
 pub(super) async fn delete_group(call: PageCall) -> Result<Done, Refusal> {
     let InGroup { topic, group } = call.body()?;
-    call.actions().delete(Scope::Topic, &topic, Some(&group)).await?;
+    call.actions().client().await?.delete_group(&topic, &group).await?;
     Ok(Done { answer: json!({ "deleted": group }), told: vec![("topic", text(topic)), ("group", text(group))] })
 }
 
@@ -222,7 +218,7 @@ pub(super) fn letters(gateway: &Gateway, asked: &CompleteRequest) -> Result<Valu
         }
         Ok::<_, Error>(())
     };
-    letters::list(&mut connect(gateway, asked)?, &letters.topic, &letters.wanted(), &mut tally, tell)?;
+    letters::list(&mut gateway.access.connect(&asked.caller)?, &letters.topic, &letters.wanted(), &mut tally, tell)?;
     Ok(json!({ "count": tally.done, "others": tally.passed_over, "letters": shown, "more": tally.done == LETTERS_MAX }))
 }
 

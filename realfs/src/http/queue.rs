@@ -19,7 +19,7 @@ struct QueueName {
 /// `/api/queue`: its settings, each under the name of its flag.
 pub(super) fn settings(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let QueueName { topic, queue } = body::parse(&asked.body)?;
-    let held = with_defaults(gateway.access.connect(&asked.caller)?.configure(Some(&topic), &queue, &[])?);
+    let held = with_defaults(gateway.access.connect_to_logs(&asked.caller)?.configure(&topic, &queue, &[])?);
     let shown = |row: &QueueDefinition| {
         let value = held.iter().find(|(name, _)| name == row.name).map_or("0", |(_, value)| value);
         json!({ "name": row.flag, "value": value, "is_time": row.name.ends_with("-ms"), "help": row.help })
@@ -39,10 +39,9 @@ struct Worker {
 /// `/api/workers`: each with its jobs in all partitions, and the members of its share group.
 pub(super) fn workers(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let QueueName { topic, queue } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect(&asked.caller)?.with_partitions();
-    client.enable_run_times();
+    let mut client = gateway.access.connect(&asked.caller)?;
     let mut by_name = BTreeMap::<String, Worker>::new();
-    for slot in client.workers(Some(&topic), &queue)? {
+    for slot in client.workers(&topic, &queue)? {
         let worker = by_name.entry(slot.name).or_default();
         worker.connections.insert(slot.connection);
         (worker.running, worker.hung) = (worker.running + slot.running, worker.hung + slot.hung);

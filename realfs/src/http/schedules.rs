@@ -1,7 +1,7 @@
 //! Lists and changes schedules for the page.
 
 use super::answer::{Done, Refusal};
-use super::api::{Scope, SetSchedule};
+use super::api::SetSchedule;
 use super::page_call::PageCall;
 use crate::schedule_json::ShownSchedule;
 use hyper::StatusCode;
@@ -21,7 +21,7 @@ struct Page {
 pub(super) async fn list(call: PageCall) -> Result<Value, Refusal> {
     let Page { after } = call.body()?;
     let after = after.as_ref().map(|(topic, name)| (&topic[..], &name[..]));
-    let page = call.actions().client(Scope::Topic).await?.schedules_after(None, after).await?;
+    let page = call.actions().client().await?.schedules_after(None, after).await?;
     Ok(json!({ "schedules": Vec::from_iter(page.iter().map(ShownSchedule::of)) }))
 }
 
@@ -38,7 +38,7 @@ struct ToSet {
 /// `/api/set-schedule`.
 pub(super) async fn set(call: PageCall) -> Result<Done, Refusal> {
     let ToSet { topic, name, schedule, is_new } = call.body()?;
-    if is_new && call.actions().client(Scope::Topic).await?.schedule(Some(&topic), &name).await?.is_some() {
+    if is_new && call.actions().client().await?.schedule(&topic, &name).await?.is_some() {
         let sentence = format!("topic {topic} has a schedule {name} already; edit it, or choose another name");
         return Err(Refusal::new(StatusCode::CONFLICT, &sentence));
     }
@@ -61,14 +61,14 @@ pub(super) async fn pause(call: PageCall, pauses: bool) -> Result<Done, Refusal>
 /// `/api/delete-schedule`.
 pub(super) async fn delete(call: PageCall) -> Result<Done, Refusal> {
     let Named { topic, name } = call.body()?;
-    Ok(changed(&call.actions().client(Scope::Topic).await?.delete_schedule(Some(&topic), &name).await?))
+    Ok(changed(&call.actions().client().await?.delete_schedule(&topic, &name).await?))
 }
 
 /// `/api/run-schedule`.
 pub(super) async fn run(call: PageCall) -> Result<Done, Refusal> {
     let Named { topic, name } = call.body()?;
-    let receipt = call.actions().client(Scope::Topic).await?.run_schedule(Some(&topic), &name).await?;
-    Ok(done(json!({ "partition": receipt.partition, "offset": receipt.offset }), topic, name))
+    let receipt = call.actions().client().await?.run_schedule(&topic, &name).await?;
+    Ok(done(json!({ "partition": receipt.position.partition, "offset": receipt.position.offset }), topic, name))
 }
 
 fn changed(schedule: &Schedule) -> Done {

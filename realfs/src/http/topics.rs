@@ -3,7 +3,6 @@
 //! Values are written as on the command line, such as `7d` and `64MiB`.
 
 use super::answer::{Done, Refusal};
-use super::api::Scope;
 use super::page_call::PageCall;
 use crate::cli::values;
 use hyper::StatusCode;
@@ -36,7 +35,7 @@ struct Change {
 pub(super) async fn settings(call: PageCall) -> Result<Value, Refusal> {
     let Named { topic } = call.body()?;
     let mut settings = Vec::new();
-    for (name, value, origin) in call.actions().client(Scope::Topic).await?.settings(Some(&topic)).await? {
+    for (name, value, origin) in call.actions().client().await?.settings(&topic).await? {
         let row = definition(&name)?;
         settings.push(json!({
             "name": name,
@@ -75,7 +74,7 @@ pub(super) async fn alter(call: PageCall) -> Result<Done, Refusal> {
 /// `/api/delete-topic`.
 pub(super) async fn delete(call: PageCall) -> Result<Done, Refusal> {
     let Named { topic } = call.body()?;
-    call.actions().delete(Scope::Topic, &topic, None).await?;
+    call.actions().client().await?.delete(&topic).await?;
     Ok(done(topic, Vec::new()))
 }
 

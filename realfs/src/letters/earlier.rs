@@ -29,7 +29,7 @@ impl<'a> Earlier<'a> {
 
 /// The broker lists only a queue's own letters under its name, and these come after those of an earlier topic.
 fn first_own(client: &mut Client, source: &Source, queue: &str) -> Result<u64, Error> {
-    let end = client.status(Some(&source.dead_log()))?.durable;
+    let end = client.status(&source.dead_log())?.durable;
     let first = match source.failed(client, &Failed::of(queue), 0, 1) {
         // The queue is deleted, so only the time shows which topic it belonged to.
         Err(error) if error.is(Code::NoGroup) => source.first_since_creation(client)?,

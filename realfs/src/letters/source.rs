@@ -1,7 +1,7 @@
 //! The logs in which a topic has dead letters.
 
 use super::Letter;
-use plimsoll_client::{Batch, Client, Delivered, Error, Failed};
+use plimsoll_client::{Batch, Client, Delivered, Error, Failed, FailedPage};
 use plimsoll_core::format::layout;
 
 /// Where the letters of one dead-letter log come from.
@@ -16,7 +16,7 @@ pub(crate) struct Source {
 impl Source {
     /// Those that a topic can have, by rising partition. A log exists only once a job has failed there.
     pub(crate) fn all(client: &mut Client, topic: &str) -> Result<Vec<Source>, Error> {
-        let partitions = client.partition_list(topic)?;
+        let partitions = client.partitions(topic)?;
         let mut sources = Vec::new();
         if partitions.len() > 1 {
             sources.push(Source { name: topic.to_owned(), current_name: partitions[0].name.clone(), partition: 0 });
@@ -32,7 +32,7 @@ impl Source {
         layout::dead_letters(&self.name)
     }
 
-    /// Whether its letters are from when the topic had one partition. To list them enables partitions on the client.
+    /// Whether its letters are from when the topic had one partition.
     fn predates_growth(&self) -> bool {
         self.name != self.current_name
     }
@@ -45,19 +45,14 @@ impl Source {
         from: u64,
         max: u64,
     ) -> Result<Vec<Letter>, Error> {
-        Ok(self.letters(match self.selects_own_log(client)? {
-            true => client.failed_in_own_log(Some(&self.name), which, from, max, false)?,
-            false => client.failed(Some(&self.name), which, from, max)?,
-        }))
+        let page = FailedPage { own_log: self.predates_growth(), ..FailedPage::new(from, max) };
+        Ok(self.letters(client.failed(&self.name, which, page)?))
     }
 
     /// The first such letter that is not older than the topic.
     pub(super) fn first_since_creation(&self, client: &mut Client) -> Result<Option<Letter>, Error> {
-        let batch = match self.selects_own_log(client)? {
-            true => client.failed_in_own_log(Some(&self.name), &Failed::default(), 0, 1, true)?,
-            false => client.failed_since_creation(Some(&self.name), &Failed::default(), 0, 1)?,
-        };
-        Ok(self.letters(batch).pop())
+        let page = FailedPage { own_log: self.predates_growth(), since_creation: true, ..FailedPage::new(0, 1) };
+        Ok(self.letters(client.failed(&self.name, &Failed::default(), page)?).pop())
     }
 
     fn letters(&self, batch: Batch<'_>) -> Vec<Letter> {
@@ -66,14 +61,5 @@ impl Source {
             Delivered::Gap { .. } => None,
         };
         batch.iter().filter_map(letter).collect()
-    }
-
-    /// An older broker can't do that. It refuses the usual request, and names the partitions.
-    fn selects_own_log(&self, client: &mut Client) -> Result<bool, Error> {
-        if !self.predates_growth() {
-            return Ok(false);
-        }
-        client.enable_partitions();
-        client.has_partitions()
     }
 }

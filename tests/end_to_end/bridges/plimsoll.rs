@@ -2,7 +2,9 @@
 //!
 //! `end-to-end-bridge threads|tasks ADDRESS [CONSUMER]`
 
-use plimsoll_client::{AsyncClient, Batch, Client, Delivered, Level, Options, Outcome, Publication, Publisher};
+use plimsoll_client::{
+    AsyncClient, Batch, Client, Delivered, Level, Options, Position, Publication, Publisher, Receipt,
+};
 use serde_json::{Value, json};
 use std::sync::Mutex;
 use std::time::Duration;
@@ -60,7 +62,7 @@ impl Call {
         (self.fields["values"].as_array().expect("values").iter().zip(0..))
             .map(|(value, index)| Publication {
                 headers: &self.headers,
-                id: first_id.map(|(producer, first)| (producer, first + index)),
+                id: first_id.map(|(producer, first)| (producer, first + index).into()),
                 ..Publication::new(value.as_str().expect("text").as_bytes())
             })
             .collect()
@@ -74,22 +76,18 @@ impl Call {
 /// The same calls for both clients.
 macro_rules! perform {
     ($client:ident, $call:ident $(, $await:tt)?) => {{
-        let (topic, level) = (Some($call.text("topic")), Level::Durable);
-        let (group, offset) = (|| $call.text("group"), || $call.integer("offset"));
+        let (topic, level) = ($call.text("topic"), Level::Durable);
+        let (group, position) = (|| $call.text("group"), || Position::bare($call.integer("offset")));
         let [max, wait_ms, lease_ms] = ["max", "wait_ms", "lease_ms"].map(|name| $call.integer(name));
         Reply::Ok(match $call.text("verb") {
             "publish" => {
-                let outcome = $client.publish(topic, level, &$call.messages($call.id)[0])$(.$await)??;
-                json!([receipt(&outcome, 0, $client.was_duplicate())])
-            }
-            "store" => {
-                let stored = $client.store(topic, level, &$call.messages($call.id)[0])$(.$await)??;
-                json!([[stored.offset, stored.duplicate]])
+                let stored = $client.publish(topic, level, &$call.messages($call.id)[0])$(.$await)??;
+                json!([receipt(&stored, 0)])
             }
             "batch" => {
                 let messages = $call.messages(None);
-                let outcome = $client.publish_batch(topic, level, $call.id, &messages)$(.$await)??;
-                (0..messages.len() as u64).map(|index| receipt(&outcome, index, $client.was_duplicate())).collect()
+                let stored = $client.publish_batch(topic, level, $call.id.map(Into::into), &messages)$(.$await)??;
+                (0..messages.len() as u64).map(|index| receipt(&stored, index)).collect()
             }
             "pipeline" => {
                 for message in $call.messages($call.id) {
@@ -97,14 +95,14 @@ macro_rules! perform {
                 }
                 let mut receipts = Vec::new();
                 while let Some(outcome) = $client.recv_reply()$(.$await)? {
-                    receipts.push(receipt(&outcome, 0, $client.was_duplicate()));
+                    receipts.push(outcome.map_or(Value::Null, |stored| receipt(&stored, 0)));
                 }
                 receipts.into()
             }
             "fetch" => pairs($client.fetch(topic, group(), max, wait_ms, false)$(.$await)??),
             "reserve" => pairs($client.reserve(topic, group(), max, wait_ms, lease_ms, false)$(.$await)??),
-            "ack" => $client.ack(topic, group(), offset())$(.$await)??.into(),
-            "confirm" => $client.confirm(topic, group(), &[offset()])$(.$await)?.map(Value::from)?,
+            "ack" => $client.ack(topic, group(), position(), Level::Default)$(.$await)??.committed.into(),
+            "confirm" => $client.confirm(topic, group(), &[position()], Level::Default)$(.$await)?.map(|_| Value::Null)?,
             verb => panic!("unknown verb {verb}"),
         })
     }};
@@ -143,7 +141,7 @@ async fn in_task(call: &Call, address: &str, options: Options) -> Reply {
 
 fn with_publisher(client: Client, call: &Call) -> Reply {
     let mut publisher =
-        Publisher::new(client, Some(call.text("topic")), Level::Durable, 4, call.id.is_some()).with_receipts();
+        Publisher::new(client, call.text("topic"), Level::Durable, 4, call.id.is_some()).with_receipts();
     if let Some((producer, first)) = call.id {
         publisher = publisher.with_ids(producer, first);
     }
@@ -154,22 +152,19 @@ fn with_publisher(client: Client, call: &Call) -> Reply {
     });
     let is_success = publisher.drain().is_none() && pushed.is_ok();
     let duplicate = match publisher.summary().duplicates {
-        0 => (publisher.summary().possible_duplicates == 0).then_some(false),
+        0 => Some(false),
         count => (count == publisher.summary().stored).then_some(true),
     };
     // Without an error the caller takes every message for stored.
     let mut receipts = vec![if is_success { json!([null, duplicate]) } else { Value::Null }; messages.len()];
-    for (label, offset) in publisher.take_receipts() {
-        receipts[label as usize] = json!([offset, duplicate]);
+    for (label, position) in publisher.take_receipts() {
+        receipts[label as usize] = json!([position.offset, duplicate]);
     }
     Ok(receipts.into())
 }
 
-fn receipt(outcome: &Outcome, index: u64, duplicate: Option<bool>) -> Value {
-    match outcome {
-        Outcome::Stored { offset, .. } => json!([offset + index, duplicate]),
-        Outcome::Refused(_) | Outcome::Unknown => Value::Null,
-    }
+fn receipt(stored: &Receipt, index: u64) -> Value {
+    json!([stored.position.offset + index, stored.duplicate])
 }
 
 fn pairs(batch: Batch<'_>) -> Value {

@@ -30,7 +30,7 @@ class Threads(Client):
 
     def verb(self, messages):
         # A repetition must take the same way, because a batch has one id for all its messages.
-        return {1: self.random.choice(["publish", "store"]), 3: "batch"}.get(len(messages), "pipeline")
+        return {1: "publish", 3: "batch"}.get(len(messages), "pipeline")
 
     def publish(self, messages):
         values = [message.value for message in messages]

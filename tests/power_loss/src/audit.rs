@@ -3,7 +3,9 @@
 use crate::broker::Broker;
 use crate::history::{Committed, Expected, Must, Work};
 use crate::load::{LEASE_MS, WORKERS};
-use plimsoll_client::{Client, Delivered, Error, Level, Options, Outcome, Publication};
+use plimsoll_client::Position;
+use plimsoll_client::{Client, Delivered, Error, Level, Options, Publication};
+use plimsoll_tests::bare;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A broken promise, as the broker has shown it.
@@ -58,7 +60,7 @@ pub fn audit(broker: &Broker, expected: &Expected) -> Result<Shown, Broken> {
     }
     let io = |error: Error| Broken::Other(format!("P6: a request is not answered: {error}"));
     let mut client = Client::connect(&broker.address, Options::default()).map_err(io)?;
-    let topics: BTreeSet<String> = client.topics().map_err(io)?.into_iter().collect();
+    let topics: BTreeSet<String> = client.topics().map_err(io)?.into_iter().map(|log| log.name).collect();
     let nothing = (BTreeSet::new(), BTreeMap::new());
     let mut shown = Shown::default();
     for topic in topics.iter().chain(&expected.topics).collect::<BTreeSet<_>>() {
@@ -77,7 +79,7 @@ pub fn audit(broker: &Broker, expected: &Expected) -> Result<Shown, Broken> {
                 return Err(Broken::Other(format!("P2: {what}, which nobody sent by then or which is there twice")));
             }
         }
-        let status = client.status(Some(topic)).map_err(io)?;
+        let status = client.status(topic).map_err(io)?;
         let end = found.len() as u64;
         if (status.start, status.durable, status.next) != (0, end, end) {
             return Err(Broken::Other(format!("P2: {end} messages of {topic} can be read, and it says {status:?}")));
@@ -93,8 +95,8 @@ pub fn audit(broker: &Broker, expected: &Expected) -> Result<Shown, Broken> {
     }
     for (topic, found) in &mut shown.messages {
         let value = format!("{topic}-after-{}", found.len());
-        match client.publish(Some(topic), Level::Durable, &Publication::new(value.as_bytes())).map_err(io)? {
-            Outcome::Stored { offset, level: Level::Durable } if offset == found.len() as u64 => found.push(value),
+        match client.publish(topic, Level::Durable, &Publication::new(value.as_bytes())) {
+            Ok(receipt) if receipt.position.offset == found.len() as u64 => found.push(value),
             other => {
                 return Err(Broken::Other(format!("P2: publishing goes on with {other:?} behind {}", found.len())));
             }
@@ -106,7 +108,7 @@ pub fn audit(broker: &Broker, expected: &Expected) -> Result<Shown, Broken> {
 fn read(client: &mut Client, topic: &str) -> Result<Vec<String>, Broken> {
     let mut found = Vec::new();
     loop {
-        let batch = client.read(Some(topic), found.len() as u64, 10_000, false);
+        let batch = client.read(topic, Position::bare(found.len() as u64), 10_000, 0, false);
         let batch = batch.map_err(|e| Broken::Other(format!("P7: reading {topic} from {}: {e}", found.len())))?;
         if batch.is_empty() {
             return Ok(found);
@@ -141,7 +143,7 @@ fn lost(topic: &str, safe: &BTreeMap<u64, Must>, found: &[String]) -> Result<(),
 /// P5 and P6: the group continues at an allowed offset, and gets all messages from there on, in order.
 fn progress(client: &mut Client, of: &Committed, found: &[String]) -> Result<(), Broken> {
     let Committed { topic, group, allowed } = of;
-    let groups = match client.groups(Some(topic)) {
+    let groups = match client.groups(topic) {
         Ok(groups) => groups,
         // It was already checked whether the topic must exist.
         Err(_) if found.is_empty() => return Ok(()),
@@ -156,7 +158,7 @@ fn progress(client: &mut Client, of: &Committed, found: &[String]) -> Result<(),
     }
     let mut next = committed;
     while next < found.len() as u64 {
-        let batch = client.fetch(Some(topic), group, 10_000, 1000, false);
+        let batch = client.fetch(topic, group, 10_000, 1000, false);
         let batch = batch.map_err(|e| Broken::Other(format!("P6: {group} of {topic} at {next}: {e}")))?;
         if batch.is_empty() {
             return Err(Broken::Other(format!("P6: {group} of {topic} is not delivered what follows {next}")));
@@ -181,7 +183,7 @@ fn work(client: &mut Client, topic: &str, done: Work, found: &[String]) -> Resul
     let io = |error: Error| Broken::Other(format!("P15: {WORKERS} of {topic}: {error}"));
     let mut handed_out = BTreeSet::new();
     loop {
-        let batch = client.reserve(Some(topic), WORKERS, 10_000, 0, LEASE_MS, false).map_err(io)?;
+        let batch = client.reserve(topic, WORKERS, 10_000, 0, LEASE_MS, false).map_err(io)?;
         if batch.is_empty() {
             break;
         }
@@ -199,7 +201,7 @@ fn work(client: &mut Client, topic: &str, done: Work, found: &[String]) -> Resul
     }
     // Some messages were given back with a delay, and can't be reserved yet.
     let pending: BTreeSet<u64> =
-        client.pending(Some(topic), WORKERS, 0, u64::MAX).map_err(io)?.iter().map(|message| message.offset).collect();
+        client.pending(topic, WORKERS, 0, u64::MAX).map_err(io)?.iter().map(|message| message.offset).collect();
     if let Some(again) = pending.intersection(&done.confirmed).next() {
         return Err(Broken::Other(format!("P15: offset {again} of {topic} was confirmed, and {WORKERS} has it again")));
     }
@@ -210,7 +212,7 @@ fn work(client: &mut Client, topic: &str, done: Work, found: &[String]) -> Resul
     }
     let half: Vec<u64> = handed_out.into_iter().step_by(2).collect();
     if !half.is_empty() {
-        client.confirm(Some(topic), WORKERS, &half).map_err(io)?;
+        client.confirm(topic, WORKERS, &bare(&half), Level::Default).map_err(io)?;
     }
     let confirmed = (0..found.len() as u64).filter(|offset| !pending.contains(offset)).chain(half).collect();
     Ok(Work { confirmed, asked: BTreeSet::new() })

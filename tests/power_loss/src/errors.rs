@@ -7,7 +7,8 @@ use crate::broker::{Broker, Program};
 use crate::device::{Disk, Failure, FileSystem};
 use crate::load::SETTINGS;
 use crate::store::{Failing, Kind};
-use plimsoll_client::{Client, Delivered, Level, Options, Outcome, Publication};
+use plimsoll_client::Position;
+use plimsoll_client::{Client, Delivered, Level, Options, Publication};
 use std::fmt;
 use std::time::Duration;
 
@@ -85,8 +86,8 @@ pub fn run(disk: &mut Disk, program: &Program, kind: Kind) -> Result<Seen, Failu
     let mut acknowledged: Vec<String> = Vec::new();
     let mut publish = |client: &mut Client| {
         let value = format!("m{}.{}", acknowledged.len(), "x".repeat(300));
-        let reply = client.publish(None, Level::Durable, &Publication::new(value.as_bytes()));
-        let stored = matches!(reply, Ok(Outcome::Stored { offset, .. }) if offset == acknowledged.len() as u64);
+        let reply = client.publish("default", Level::Durable, &Publication::new(value.as_bytes()));
+        let stored = matches!(reply, Ok(receipt) if receipt.position.offset == acknowledged.len() as u64);
         if stored {
             acknowledged.push(value);
         }
@@ -108,7 +109,7 @@ pub fn run(disk: &mut Disk, program: &Program, kind: Kind) -> Result<Seen, Failu
         // The written data is in the page cache, where a read never fails. Empty it.
         disk.evict(&data)?;
         disk.store.fail(Failing::every(kind));
-        reader_told = matches!(client.read(None, 0, 10, false), Err(error) if error.to_string().contains("CORRUPT"));
+        reader_told = matches!(client.read("default", Position::bare(0), 10, 0, false), Err(error) if error.to_string().contains("CORRUPT"));
         std::thread::sleep(QUIET);
         disk.store.heal();
     } else {
@@ -130,7 +131,9 @@ pub fn run(disk: &mut Disk, program: &Program, kind: Kind) -> Result<Seen, Failu
     let mut found: Vec<Vec<u8>> = Vec::new();
     loop {
         let before = found.len();
-        let batch = client.read(None, before as u64, 1000, false).map_err(|e| failed("a read", e.to_string()))?;
+        let batch = client
+            .read("default", Position::bare(before as u64), 1000, 0, false)
+            .map_err(|e| failed("a read", e.to_string()))?;
         found.extend(batch.iter().map_while(|delivered| match delivered {
             Delivered::Message(message) => Some(message.value.to_vec()),
             Delivered::Gap { .. } => None,

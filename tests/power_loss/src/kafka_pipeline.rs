@@ -6,6 +6,7 @@
 use crate::broker::{PATIENCE, Program};
 use crate::device::{Disk, Failure};
 use crate::pipeline::{lose_power, start};
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered, Level, Options, Publication};
 use plimsoll_sim::disk::Seeded;
 use plimsoll_tests::pipeline::{Finish, Tally};
@@ -68,14 +69,14 @@ pub fn run(
 
 fn fill(address: &str, orders: &[&str]) {
     let mut client = connect(address);
-    client.create_with("orders", &[("partitions", PARTITIONS.to_string())]).expect("a new topic");
+    client.create("orders", &[("partitions", &PARTITIONS.to_string())]).expect("a new topic");
     for topic in OUTPUTS {
-        client.create(topic).expect("a new topic");
+        client.create(topic, &[]).expect("a new topic");
     }
     for (number, some) in orders.chunks(100).enumerate() {
         let batch: Vec<_> = some.iter().map(|order| Publication::new(order.as_bytes())).collect();
         let partition = format!("orders#{}", number % PARTITIONS);
-        client.store_batch(Some(&partition), Level::Durable, None, &batch).expect("nothing fails yet");
+        client.publish_batch(&partition, Level::Durable, None, &batch).expect("nothing fails yet");
     }
 }
 
@@ -90,7 +91,7 @@ fn count_arrivals(address: &str, topic: &str, orders: &[&str], tally: &mut Tally
     let (mut client, mut offset) = (connect(address), 0);
     loop {
         let from = offset;
-        for delivered in client.read(Some(topic), from, 1000, false).expect("it runs").iter() {
+        for delivered in client.read(topic, Position::bare(from), 1000, 0, false).expect("it runs").iter() {
             let Delivered::Message(message) = delivered else { panic!("a gap in {topic}") };
             *arrivals.get_mut(message.value).unwrap_or(&mut tally.foreign) += 1;
             offset = message.offset + 1;

@@ -5,8 +5,10 @@ use crate::broker::{Broker, Program};
 use crate::device::Disk;
 use crate::history::{Confirmed, History, Safe, Step};
 use crate::store::{BlockStore, Log};
-use plimsoll_client::{Client, Delivered, Level, Options, Outcome, Publication, SeekTo};
+use plimsoll_client::{Client, Delivered, Level, Options, Publication, SeekTo};
+use plimsoll_client::{Position, Receipt};
 use plimsoll_sim::disk::Seeded;
+use plimsoll_tests::bare;
 use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -154,8 +156,10 @@ impl Worker<'_> {
         let (topic, value) = ("default".to_owned(), format!("first-{session}"));
         let mut client = self.connect().ok_or("the broker accepts no connection")?;
         history.sent.push((self.store.position(), topic.clone(), value.clone()));
-        let reply = client.publish(Some(&topic), Level::Durable, &Publication::new(value.as_bytes()));
-        let Ok(Outcome::Stored { offset, .. }) = reply else { return Err(format!("the first publish: {reply:?}")) };
+        let reply = client.publish(&topic, Level::Durable, &Publication::new(value.as_bytes()));
+        let Ok(Receipt { position: Position { offset, .. }, .. }) = reply else {
+            return Err(format!("the first publish: {reply:?}"));
+        };
         let position = self.store.position();
         history.safe.push(Safe { position, topic, offset, value, acknowledged: true });
         Ok(position)
@@ -164,7 +168,9 @@ impl Worker<'_> {
     fn make(&self, topic: &str, history: &mut History) {
         let Some(mut client) = self.connect() else { return };
         // The topic may exist already: the broker of the session before may have been killed before it could answer.
-        if client.create(topic).is_ok() || client.topics().is_ok_and(|topics| topics.iter().any(|name| name == topic)) {
+        if client.create(topic, &[]).is_ok()
+            || client.topics().is_ok_and(|topics| topics.iter().any(|log| log.name == topic))
+        {
             history.topics.push((self.store.position(), topic.to_owned()));
         }
     }
@@ -174,7 +180,7 @@ impl Worker<'_> {
         let Some(mut client) = self.connect() else { return };
         for topic in topics {
             let asked = self.store.position();
-            let Ok(groups) = client.groups(Some(topic)) else { continue };
+            let Ok(groups) = client.groups(topic) else { continue };
             let committed = groups.iter().find(|group| group.group == GROUP).map_or(0, |group| group.committed);
             let step = Step { asked, committed, answered: Some(self.store.position()) };
             history.progress.entry(((*topic).to_owned(), GROUP.to_owned())).or_default().push(step);
@@ -197,7 +203,7 @@ impl Worker<'_> {
                     Work::DurablePublishes => Level::Durable,
                 };
                 history.sent.push((self.store.position(), topic.to_owned(), value.clone()));
-                if client.publish_nowait(Some(topic), level, &Publication::new(value.as_bytes())).is_err() {
+                if client.publish_nowait(topic, level, &Publication::new(value.as_bytes())).is_err() {
                     return history;
                 }
                 client.flush();
@@ -207,18 +213,18 @@ impl Worker<'_> {
             while in_flight.len() > most {
                 let value = in_flight.pop_front().expect("one is in flight");
                 match client.recv_reply() {
-                    Some(Outcome::Stored { offset, level }) => {
+                    Some(Ok(Receipt { position: Position { offset, .. }, level, .. })) => {
                         if level == Level::Durable {
                             let (position, topic) = (self.store.position(), topic.to_owned());
                             history.safe.push(Safe { position, topic, offset, value, acknowledged: true });
                         }
                         self.answered.fetch_add(1, Ordering::Relaxed);
                     }
-                    Some(Outcome::Unknown) => {}
+                    Some(Err(error)) if error.is_indeterminate() => return history,
                     other => panic!("{other:?}"),
                 }
             }
-            if over || client.loss().is_some() {
+            if over {
                 return history;
             }
         }
@@ -233,7 +239,7 @@ impl Worker<'_> {
         let mut steps = Vec::new();
         let mut end = 0;
         while !self.over.load(Ordering::Relaxed) {
-            let Ok(batch) = client.fetch(Some(topic), GROUP, 1 + draws.below(20), 20, false) else { break };
+            let Ok(batch) = client.fetch(topic, GROUP, 1 + draws.below(20), 20, false) else { break };
             let mut last = None;
             for delivered in batch.iter() {
                 let Delivered::Message(message) = delivered else { panic!("{delivered:?}") };
@@ -247,9 +253,19 @@ impl Worker<'_> {
             let asked = self.store.position();
             let (committed, answer) = if draws.chance(1, 8) {
                 let to = draws.below(end + 1);
-                (to, client.seek(Some(topic), GROUP, SeekTo::Offset(to)))
+                (
+                    to,
+                    client
+                        .seek(topic, GROUP, SeekTo::Position(Position::bare(to)))
+                        .map(|positions| positions[0].offset),
+                )
             } else {
-                (last + 1, client.ack(Some(topic), GROUP, last))
+                (
+                    last + 1,
+                    client
+                        .ack(topic, GROUP, Position::bare(last), Level::Default)
+                        .map(|acknowledged| acknowledged.committed),
+                )
             };
             match answer {
                 Ok(answer) => {
@@ -276,11 +292,8 @@ impl Worker<'_> {
             // In each round it may keep one more message.
             while !self.over.load(Ordering::Relaxed) && !draws.chance(1, 16) {
                 if self.work_once(topic, &mut client, &mut draws, &mut history).is_none() {
-                    break;
+                    return history;
                 }
-            }
-            if client.loss().is_some() {
-                break;
             }
         }
         history
@@ -289,7 +302,7 @@ impl Worker<'_> {
     /// Returns `None` if the connection is lost.
     fn work_once(&self, topic: &str, client: &mut Client, draws: &mut Seeded, history: &mut History) -> Option<()> {
         let asked = self.store.position();
-        let batch = client.reserve(Some(topic), WORKERS, 1 + draws.below(8), 20, LEASE_MS, false).ok()?;
+        let batch = client.reserve(topic, WORKERS, 1 + draws.below(8), 20, LEASE_MS, false).ok()?;
         let (mut done, mut given_back) = (Vec::new(), Vec::new());
         for delivered in batch.iter() {
             let Delivered::Message(message) = delivered else { panic!("{delivered:?}") };
@@ -304,11 +317,11 @@ impl Worker<'_> {
             }
         }
         for offset in given_back {
-            client.abort(Some(topic), WORKERS, offset, draws.below(2) * 5).ok()?;
+            client.abort(topic, WORKERS, Position::bare(offset), draws.below(2) * 5, "").ok()?;
         }
         if !done.is_empty() {
             let asked = self.store.position();
-            let answer = client.confirm(Some(topic), WORKERS, &done);
+            let answer = client.confirm(topic, WORKERS, &bare(&done), Level::Default);
             let answered = answer.is_ok().then(|| self.store.position());
             history.confirmed.push(Confirmed { asked, topic: topic.to_owned(), offsets: done, answered });
             answer.ok()?;

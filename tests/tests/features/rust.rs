@@ -1,8 +1,10 @@
 //! The adapter of the Rust library.
 
 use super::{Addresses, Interface, Message, Missing, Place, Position, run};
+use plimsoll_client::FailedPage;
+use plimsoll_client::Publication;
 use plimsoll_client::{
-    Batch, Client, Delivered, Delivery, Failed, HandlerError, Job, Level, Options, SeekTo, Transaction, Worker,
+    Batch, Client, Delivered, Delivery, Failed, HandlerError, Level, Options, SeekTo, Transaction, Worker,
 };
 use plimsoll_tests::broker::PATIENCE;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -23,11 +25,11 @@ struct Library(Client);
 
 impl Library {
     fn connect(addresses: &Addresses) -> Library {
-        Library(Client::connect(&addresses.line, Options::default()).unwrap().with_partitions())
+        Library(Client::connect(&addresses.line, Options::default()).unwrap())
     }
 
-    fn enqueue(&mut self, topic: &str, job: Job<'_>) -> Position {
-        self.0.enqueue(Some(topic), Level::Durable, &job).unwrap().position().unwrap()
+    fn enqueue(&mut self, topic: &str, job: Publication<'_>) -> Position {
+        self.0.publish(topic, Level::Durable, &job).unwrap().position
     }
 
     /// Runs a worker for `count` jobs, and returns them.
@@ -38,7 +40,7 @@ impl Library {
         count: usize,
         handler: impl Fn(&Delivery) -> Result<Transaction, HandlerError> + Sync,
     ) -> Vec<Message> {
-        let worker = Worker::new(self.0.address(), Some(topic), queue).on_notice(|notice| println!("{notice}"));
+        let worker = Worker::new(self.0.address(), topic, queue).on_notice(|notice| println!("{notice}"));
         let (stopper, left) = (&worker.stopper(), AtomicUsize::new(count));
         let (sender, taken) = channel();
         let handler = &handler;
@@ -64,7 +66,7 @@ impl Interface for Library {
     }
 
     fn publish_once(&mut self, topic: &str, id: &str, value: &str) -> Position {
-        self.enqueue(topic, Job::new(value.as_bytes()).id(id))
+        self.enqueue(topic, Publication::new(value.as_bytes()).id(id))
     }
 
     fn schedule(&mut self, topic: &str, key: &str, value: &str) -> Position {
@@ -74,10 +76,10 @@ impl Interface for Library {
     fn read(&mut self, topic: &str) -> Vec<Message> {
         let mut all = Vec::new();
         for log in self.0.partitions(topic).unwrap() {
-            let mut batch = self.0.read(Some(&log), 0, 100, false).unwrap();
+            let mut batch = self.0.read(topic, log.position(0), 100, 0, false).unwrap();
             while let Some(last) = batch.last_position() {
                 all.extend(messages(batch));
-                batch = self.0.read(Some(&log), last.offset + 1, 100, false).unwrap();
+                batch = self.0.read(topic, last.with_offset(last.offset + 1), 100, 0, false).unwrap();
             }
         }
         all
@@ -86,26 +88,26 @@ impl Interface for Library {
     fn consume(&mut self, topic: &str, group: &str) -> Vec<Message> {
         let mut all = Vec::new();
         loop {
-            let batch = self.0.fetch(Some(topic), group, 3, 0, false).unwrap();
+            let batch = self.0.fetch(topic, group, 3, 0, false).unwrap();
             let Some(last) = batch.last_position() else { return all };
             all.extend(messages(batch));
-            self.0.ack_position(Some(topic), group, last, Level::Durable).unwrap();
+            self.0.ack(topic, group, last, Level::Durable).unwrap();
         }
     }
 
     fn seek(&mut self, topic: &str, group: &str, to: Place) {
         let moved = match to {
-            Place::Start => self.0.seek(Some(topic), group, SeekTo::Start),
-            Place::End => self.0.seek(Some(topic), group, SeekTo::End),
-            Place::TimeMs(time_ms) => self.0.seek(Some(topic), group, SeekTo::TimeMs(time_ms)),
-            Place::Position(position) => self.0.seek_position(Some(topic), group, position),
+            Place::Start => self.0.seek(topic, group, SeekTo::Start),
+            Place::End => self.0.seek(topic, group, SeekTo::End),
+            Place::TimeMs(time_ms) => self.0.seek(topic, group, SeekTo::TimeMs(time_ms)),
+            Place::Position(position) => self.0.seek(topic, group, SeekTo::Position(position)),
         };
         moved.unwrap();
     }
 
     fn create_queue(&mut self, topic: &str, queue: &str, max_deliveries: u32) {
         let max_deliveries = max_deliveries.to_string();
-        self.0.create_queue(Some(topic), queue, SeekTo::Start, &[("max-deliveries", &max_deliveries)]).unwrap();
+        self.0.create_queue(topic, queue, SeekTo::Start, &[("max-deliveries", &max_deliveries)]).unwrap();
     }
 
     fn work(&mut self, topic: &str, queue: &str, count: usize) -> Vec<Message> {
@@ -117,49 +119,49 @@ impl Interface for Library {
     }
 
     fn scheduled(&mut self, topic: &str, queue: &str) -> Vec<Position> {
-        self.0.scheduled(Some(topic), queue, 0, 100).unwrap().iter().map(|job| job.position()).collect()
+        self.0.scheduled(topic, queue, 0, 100).unwrap().iter().map(|job| job.position()).collect()
     }
 
     fn cancel(&mut self, topic: &str, queue: &str, jobs: &[Position]) {
-        self.0.cancel_jobs(Some(topic), queue, jobs).unwrap();
+        self.0.cancel(topic, queue, jobs).unwrap();
     }
 
     fn failed(&mut self, topic: &str, queue: &str) -> Vec<Message> {
-        messages(self.0.failed(Some(topic), &Failed::of(queue), 0, 100).unwrap())
+        messages(self.0.failed(topic, &Failed::of(queue), FailedPage::new(0, 100)).unwrap())
     }
 
     fn retry(&mut self, topic: &str, queue: &str, jobs: &[Position]) {
-        self.0.retry_jobs(Some(topic), &Failed::of(queue), jobs).unwrap();
+        self.0.retry(topic, &Failed::of(queue), Some(jobs)).unwrap();
     }
 
     fn discard(&mut self, topic: &str, queue: &str, jobs: &[Position]) {
-        self.0.discard_jobs(Some(topic), &Failed::of(queue), jobs).unwrap();
+        self.0.discard(topic, &Failed::of(queue), Some(jobs)).unwrap();
     }
 
     fn lag(&mut self, topic: &str, group: &str) -> u64 {
-        self.0.groups(Some(topic)).unwrap().iter().filter(|status| status.group == group).map(|status| status.lag).sum()
+        self.0.groups(topic).unwrap().iter().filter(|status| status.group == group).map(|status| status.lag).sum()
     }
 
     fn set_paused(&mut self, topic: &str, group: &str, is_paused: bool) {
-        self.0.pause(Some(topic), group, is_paused).unwrap();
+        if is_paused { self.0.pause(topic, group).unwrap() } else { self.0.resume(topic, group).unwrap() }
     }
 
     fn delete_group(&mut self, topic: &str, group: &str) {
-        self.0.delete(topic, Some(group)).unwrap();
+        self.0.delete_group(topic, group).unwrap();
     }
 
     fn purge(&mut self, topic: &str) {
-        self.0.purge_all(Some(topic)).unwrap();
+        self.0.purge(topic, SeekTo::End).unwrap();
     }
 
     fn find_time(&mut self, topic: &str, time_ms: i64) -> Vec<Position> {
-        self.0.find_time_all(Some(topic), time_ms).unwrap()
+        self.0.find_time(topic, time_ms).unwrap()
     }
 
     fn transact(&mut self, topic: &str, messages: &[(&str, &str)]) -> Vec<Position> {
         let mut transaction = Transaction::new();
         for (key, value) in messages {
-            transaction.enqueue(Some(topic), &keyed(key, value));
+            transaction.publish(topic, &keyed(key, value));
         }
         let committed = self.0.commit(Level::Durable, &transaction).unwrap();
         (0..messages.len()).map(|part| committed.position(part).unwrap()).collect()
@@ -168,14 +170,14 @@ impl Interface for Library {
     fn work_with_results(&mut self, topic: &str, queue: &str, count: usize, results: &str) {
         self.run_worker(topic, queue, count, |job| {
             let mut transaction = Transaction::new();
-            transaction.enqueue(Some(results), &Job::new(&job.value).key(&job.value));
+            transaction.publish(results, &Publication::new(&job.value).key(&job.value));
             Ok(transaction)
         });
     }
 }
 
-fn keyed<'a>(key: &'a str, value: &'a str) -> Job<'a> {
-    Job::new(value.as_bytes()).key(key.as_bytes())
+fn keyed<'a>(key: &'a str, value: &'a str) -> Publication<'a> {
+    Publication::new(value.as_bytes()).key(key.as_bytes())
 }
 
 /// Only the list of failed jobs has headers here, so only there the position is that of the job.

@@ -64,8 +64,8 @@ fn assert_none_is_answered_as_done(site: &Site) {
             let reply = format!("{:?}", resp::call(&mut Connection::open(address), &["DEL", "by-redis"]));
             assert!(reply.starts_with("-NOT_REPLICATED "), "{reply}");
         });
-        let mut client = Client::connect(address, Options::default()).unwrap().with_partitions();
-        let error = client.cancel_jobs(Some("other"), "q", &[Position::new(0, 0), Position::new(1, 0)]).unwrap_err();
+        let mut client = Client::connect(address, Options::default()).unwrap();
+        let error = client.cancel("other", "q", &[Position::new(0, 0), Position::new(1, 0)]).unwrap_err();
         assert!(error.is(Code::NotReplicated), "{error}");
     });
 }
@@ -130,5 +130,5 @@ fn p19_a_redrive_that_was_not_replicated_can_be_repeated_and_brings_no_job_back_
     primary.wait_for_line_after(lines, COMPLETE);
     let (code, _, error) = command(primary.address(), "queue redrive --topic jobs");
     assert_eq!(code, 0, "{error}");
-    assert_eq!(primary.read_all(Some("jobs")), [b"a", b"a"]);
+    assert_eq!(primary.read_all("jobs"), [b"a", b"a"]);
 }

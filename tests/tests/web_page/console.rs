@@ -2,6 +2,7 @@
 
 use super::kafka_member::KafkaMember;
 use super::{answer_to, fits, lag_is, problems_are, rows_are};
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Code, Failed, Level, Options, Publication, SeekTo};
 use plimsoll_tests::broker::{Broker, PATIENCE};
 use plimsoll_tests::web::{Browser, broker_with_page};
@@ -9,16 +10,16 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 fn connect(broker: &Broker) -> Client {
-    Client::connect(broker.address(), Options::default()).unwrap().with_partitions()
+    Client::connect(broker.address(), Options::default()).unwrap()
 }
 
 fn create(client: &mut Client, topic: &str, partitions: u32) {
-    client.create_with(topic, &[("partitions", partitions.to_string())]).unwrap();
+    client.create(topic, &[("partitions", &partitions.to_string())]).unwrap();
 }
 
 fn fill(client: &mut Client, log: &str, count: usize) {
     let value = format!("in {log}");
-    client.store_batch(Some(log), Level::Durable, None, &vec![Publication::new(value.as_bytes()); count]).unwrap();
+    client.publish_batch(log, Level::Durable, None, &vec![Publication::new(value.as_bytes()); count]).unwrap();
 }
 
 /// Chooses an option of the list with this label.
@@ -43,14 +44,14 @@ fn the_page_has_one_row_and_one_search_for_all_partitions() {
     let (broker, page) = broker_with_page(data.path(), &[]);
     let mut client = connect(&broker);
     create(&mut client, "shop", 3);
-    client.create("room#1").unwrap();
+    client.create("room#1", &[]).unwrap();
     for n in 0..30 {
         let (log, value) = (format!("shop#{}", n % 3), format!("order {n}."));
-        client.store(Some(&log), Level::Durable, &Publication::new(value.as_bytes())).unwrap();
+        client.publish(&log, Level::Durable, &Publication::new(value.as_bytes())).unwrap();
         // Each gets a time of its own.
         std::thread::sleep(Duration::from_millis(3));
     }
-    client.seek(Some("shop"), "billing", SeekTo::Start).unwrap();
+    client.seek("shop", "billing", SeekTo::Start).unwrap();
     let position = |n: u32| format!("{}:{}", n % 3, n / 3);
 
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
@@ -107,7 +108,7 @@ fn the_page_has_one_row_and_one_search_for_all_partitions() {
     browser.click("Pause");
     browser.click("Pause");
     browser.wait_for_text("billing is paused.");
-    let groups = client.groups(Some("shop")).unwrap();
+    let groups = client.groups("shop").unwrap();
     let states: Vec<_> = groups.iter().map(|group| (group.committed, group.paused)).collect();
     assert_eq!(states, [(10, true), (4, true), (10, true)]);
     browser.click("Resume");
@@ -115,34 +116,34 @@ fn the_page_has_one_row_and_one_search_for_all_partitions() {
     browser.click("Delete");
     browser.click("Delete");
     browser.wait_for_text("billing was deleted.");
-    assert!(client.groups(Some("shop")).unwrap().is_empty());
+    assert!(client.groups("shop").unwrap().is_empty());
     assert!(browser.errors().is_empty(), "{:?}", browser.errors());
 }
 
 /// Lets the last of `count` new jobs fail, so that its offset is not that of its dead letter.
 fn fail_last(client: &mut Client, log: &str, count: usize) {
-    let first = client.status(Some(log)).unwrap().durable;
+    let first = client.status(log).unwrap().durable;
     let last = first + count as u64 - 1;
     fill(client, log, count);
-    client.reserve(Some(log), "print", count as u64, 0, 60_000, false).unwrap();
-    client.confirm(Some(log), "print", &Vec::from_iter(first..last)).unwrap();
-    client.fail(Some(log), "print", last, 0, "no paper").unwrap();
+    client.reserve(log, "print", count as u64, 0, 60_000, false).unwrap();
+    client.confirm(log, "print", &plimsoll_tests::bare(&Vec::from_iter(first..last)), Level::Default).unwrap();
+    client.abort(log, "print", Position::bare(last), 0, "no paper").unwrap();
 }
 
 #[test]
 fn the_page_gives_a_job_one_name_also_after_its_topic_has_grown() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);
-    let (mut client, topic) = (connect(&broker), Some("receipts"));
-    client.create("receipts").unwrap();
+    let (mut client, topic) = (connect(&broker), "receipts");
+    client.create("receipts", &[]).unwrap();
     client.create_queue(topic, "print", SeekTo::Start, &[("max-deliveries", "1")]).unwrap();
     fail_last(&mut client, "receipts", 3);
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
     browser.wait_for_text("1 job has failed.");
-    client.alter("receipts", &[("partitions", "4".to_owned())]).unwrap();
+    client.alter("receipts", &[("partitions", "4")], false).unwrap();
     for log in client.partitions("receipts").unwrap() {
-        fail_last(&mut client, &log, 2);
-        fill(&mut client, &log, 6);
+        fail_last(&mut client, &log.name, 2);
+        fill(&mut client, &log.name, 6);
     }
     browser.wait_for_text("5 jobs have failed.");
     browser.wait_for(&problems_are("bad No consumer, bad Failed jobs"));
@@ -162,15 +163,15 @@ fn the_page_gives_a_job_one_name_also_after_its_topic_has_grown() {
     browser.click("Discard");
     browser.click("Discard 1");
     browser.wait_for(&rows_are(["0:4", "1:1", "2:1", "3:1"]));
-    assert_eq!(client.discard_jobs(topic, &Failed::of("print"), &["2:1".parse().unwrap()]), Ok(1));
+    assert_eq!(client.discard(topic, &Failed::of("print"), Some(&["2:1".parse().unwrap()])), Ok(1));
     browser.wait_for(&rows_are(["0:4", "1:1", "3:1"]));
     assert!(!browser.text().contains("in receipts#2"), "each row has the message of its own partition");
     browser.click("Retry all");
     browser.click("Retry 3");
     browser.wait_for_text("Ready 27");
 
-    client.create_queue(Some("receipts#2"), "audit", SeekTo::Start, &[]).unwrap();
-    client.reserve(Some("receipts#2"), "audit", 1, 0, 600_000, false).unwrap();
+    client.create_queue("receipts#2", "audit", SeekTo::Start, &[]).unwrap();
+    client.reserve("receipts#2", "audit", 1, 0, 600_000, false).unwrap();
     browser.click("Groups");
     browser.click("audit");
     browser.click("Running 1");
@@ -275,7 +276,7 @@ fn the_page_creates_fills_changes_and_deletes_a_topic() {
     browser.wait_for_text("The message is durable, at 1:0.");
     browser.wait_for_text("trace id: <i>é=1</i>");
     let empty = Publication { key: Some(b"ben"), ..Publication::new(b"") };
-    client.store(Some("users"), Level::Durable, &empty).unwrap();
+    client.publish("users", Level::Durable, &empty).unwrap();
     click_on(&mut browser, "[name=tombstone]");
     browser.click("Publish");
     browser.wait_for_text("Enter the key that the tombstone deletes.");
@@ -301,7 +302,7 @@ fn the_page_creates_fills_changes_and_deletes_a_topic() {
         browser.click("Save");
         browser.wait_for_text(&format!("{name} was changed."));
     }
-    let own = client.settings(Some("users")).unwrap().into_iter().filter(|(_, _, origin)| origin == "topic");
+    let own = client.settings("users").unwrap().into_iter().filter(|(_, _, origin)| origin == "topic");
     let own: Vec<_> = own.map(|(name, value, _)| format!("{name}={value}")).collect();
     assert_eq!(own, ["retain-bytes=1073741824", "partitions=3", "compact=yes"]);
 
@@ -311,7 +312,7 @@ fn the_page_creates_fills_changes_and_deletes_a_topic() {
     browser.fill("Type its name", "users");
     browser.click("Delete");
     browser.wait_for(&topics_are("default"));
-    assert_eq!(client.topics().unwrap(), ["default"]);
+    assert_eq!(Vec::from_iter(client.topics().unwrap().into_iter().map(|log| log.name)), ["default"]);
 }
 
 #[test]
@@ -326,7 +327,7 @@ fn paging_finds_each_message_once_across_the_gaps_of_compaction() {
         for offset in 0..300 {
             let key = if kept.contains(&offset) { offset } else { 299 }.to_string();
             let message = Publication { key: Some(key.as_bytes()), ..Publication::new(&[b'x'; 100]) };
-            client.store(Some(log), if offset == 299 { Level::Durable } else { Level::Written }, &message).unwrap();
+            client.publish(log, if offset == 299 { Level::Durable } else { Level::Written }, &message).unwrap();
         }
     }
     let begun = Instant::now();
@@ -374,7 +375,7 @@ fn the_page_lets_no_text_of_a_user_turn_around() {
     let (broker, page) = broker_with_page(data.path(), &[]);
     let text = "\u{202e}evil".as_bytes();
     let message = Publication { key: Some(text), ..Publication::new(text) };
-    connect(&broker).store(None, Level::Durable, &message).unwrap();
+    connect(&broker).publish("default", Level::Durable, &message).unwrap();
     let mut browser = Browser::open(&format!("http://{page}/#topic/default"), 1400);
     browser.wait_for(r"document.body.textContent.split('\\u{202e}evil').length > 2");
     browser.wait_for(r"!document.body.textContent.includes('\u202e')");

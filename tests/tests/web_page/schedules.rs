@@ -9,9 +9,9 @@ use plimsoll_tests::web::{Browser, broker_with_page};
 fn the_page_sets_runs_pauses_and_deletes_a_schedule() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);
-    let mut client = Client::connect(broker.address(), Options::default()).unwrap().with_partitions();
-    client.create_with("reports", &[("priorities", "3".into())]).unwrap();
-    client.create_queue(Some("reports"), "write", SeekTo::Start, &[]).unwrap();
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
+    client.create("reports", &[("priorities", "3")]).unwrap();
+    client.create_queue("reports", "write", SeekTo::Start, &[]).unwrap();
     let mut browser = Browser::open(&format!("http://{page}/#schedules"), 1400);
     browser.wait_for_text("There is no schedule.");
 
@@ -39,7 +39,7 @@ fn the_page_sets_runs_pauses_and_deletes_a_schedule() {
 
     let mut often = Recurring::new("* * * * * *", b"x");
     often.skips_overlap = true;
-    client.set_schedule(Some("reports"), "often", &often).unwrap();
+    client.set_schedule("reports", "often", &often).unwrap();
     browser.wait_for_text("runs are skipped until work queue write has finished job 0:0");
     browser.picture("schedules");
     fits(&mut browser);

@@ -1,7 +1,10 @@
 //! What a worker does without being asked: at a restart, with a job that hangs, and when its queue is deleted.
 
 use super::{Gate, MAILS, Shop, Working, wait_until};
-use plimsoll_client::{Code, Failed, Job, JobState, Level, Notice, Reject, SeekTo};
+use plimsoll_client::FailedPage;
+use plimsoll_client::JobName;
+use plimsoll_client::Publication;
+use plimsoll_client::{Code, Failed, JobState, Level, Notice, Reject, SeekTo};
 use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
@@ -49,8 +52,7 @@ fn p15_a_job_that_hangs_holds_one_slot_and_uses_one_delivery() {
             shop.worker("send").concurrency(2),
             move |job| if job.value == b"ok" { Ok(()) } else { hang(job) },
         );
-    let mut client = shop.client();
-    client.enable_job_details();
+    let client = shop.client();
     let counts = Mutex::new(client);
     let counts = || counts.lock().unwrap().queues(MAILS).unwrap().remove(0);
     wait_until("hung", || counts().hung == 1);
@@ -102,9 +104,9 @@ fn a_deleted_queue_stays_deleted_and_a_new_one_has_no_failed_jobs() {
     shop.publish(&["bad"]);
     let working = Working::start(shop.worker("send").concurrency(2), |_| Err(Reject::new("no").into()));
     let strict = Working::start(shop.worker("send").create_queue(false), |_| Err(Reject::new("no").into()));
-    let failed = || shop.client().failed(MAILS, &Failed::of("send"), 0, 10).unwrap().messages();
+    let failed = || shop.client().failed(MAILS, &Failed::of("send"), FailedPage::new(0, 10)).unwrap().messages();
     wait_until("a dead letter", || failed() == 1 && shop.queue("send").waiting == 3);
-    shop.client().delete("mails", Some("send")).unwrap();
+    shop.client().delete_group("mails", "send").unwrap();
     working.wait_for(|notice| matches!(notice, Notice::QueueDeleted { .. }));
     assert!(strict.thread.join().unwrap().unwrap_err().is(Code::NoGroup));
     assert!(shop.client().queues(MAILS).unwrap().is_empty());
@@ -119,9 +121,8 @@ fn a_deleted_queue_stays_deleted_and_a_new_one_has_no_failed_jobs() {
 #[test]
 fn a_job_keeps_its_id_through_a_retry_and_tells_where_it_ran() {
     let (shop, seen) = (Shop::start(&[]), Arc::new(Mutex::new(Vec::new())));
-    let mut client = shop.client().with_partitions();
-    client.enable_job_details();
-    client.enqueue(MAILS, Level::Durable, &Job::new(b"x").id("order 77: é")).unwrap();
+    let mut client = shop.client();
+    client.publish(MAILS, Level::Durable, &Publication::new(b"x").id("order 77: é")).unwrap();
     let ids = seen.clone();
     let working = Working::start(shop.worker("send"), move |job| {
         ids.lock().unwrap().extend(job.id_text);
@@ -129,7 +130,7 @@ fn a_job_keeps_its_id_through_a_retry_and_tells_where_it_ran() {
     });
     shop.wait_for_confirmed("send", 1);
     let failed = client.failed_jobs_with_id(MAILS, Some("send"), "order 77: é").unwrap();
-    assert_eq!(client.retry_jobs(MAILS, &Failed::of("send"), &failed), Ok(1));
+    assert_eq!(client.retry(MAILS, &Failed::of("send"), Some(&failed)), Ok(1));
     shop.wait_for_confirmed("send", 2);
     working.stop();
     assert_eq!(*seen.lock().unwrap(), ["order 77: é"; 2]);
@@ -138,6 +139,6 @@ fn a_job_keeps_its_id_through_a_retry_and_tells_where_it_ran() {
     assert!(done.worker.as_ref().unwrap().ends_with(&format!(":{}", std::process::id())) && done.ran_ms.is_some());
     assert_eq!(client.jobs_with_id(MAILS, "send", "order 77: é").unwrap(), [done.position]);
     assert_eq!(client.id_texts(MAILS, &[done.position]).unwrap()[&done.position], "order 77: é");
-    let last = client.job_with_id(MAILS, "order 77: é").unwrap().pop().unwrap();
+    let last = client.job(MAILS, JobName::Id("order 77: é")).unwrap().pop().unwrap();
     assert_eq!((last.state, last.deliveries, &last.worker), (JobState::Done, Some(1), &done.worker));
 }

@@ -3,29 +3,27 @@
 use super::*;
 use plimsoll_client::{AsyncClient, Batch, Delivered, Message, Position, Publisher};
 use std::collections::BTreeSet;
-use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::FileExt;
-use std::os::unix::net::UnixStream;
 
-const ORDERS: Option<&str> = Some("orders");
+const ORDERS: &str = "orders";
 const WAIT_MS: u64 = 10_000;
 const LEASE_MS: u64 = 600_000;
 
 fn start(partitions: u32) -> (Shop, Client) {
     let shop = Shop::start(&[]);
-    let mut client = shop.client().with_causes().with_partitions();
-    client.create_with("orders", &[("partitions", partitions.to_string())]).unwrap();
+    let mut client = shop.client();
+    client.create("orders", &[("partitions", &partitions.to_string())]).unwrap();
     (shop, client)
 }
 
 /// Publishes two messages to each partition, and returns their positions in order.
 fn fill(client: &mut Client) -> Vec<Position> {
     let mut positions = Vec::new();
-    for partition in client.partition_list("orders").unwrap() {
+    for partition in client.partitions("orders").unwrap() {
         for _ in 0..2 {
-            let receipt = client.enqueue(Some(&partition.name), Level::Durable, &Job::new(b"order")).unwrap();
-            assert_eq!(receipt.partition, Some(partition.index));
-            positions.extend(receipt.position());
+            let receipt = client.publish(&partition.name, Level::Durable, &Publication::new(b"order")).unwrap();
+            assert_eq!(receipt.position.partition, partition.index);
+            positions.push(receipt.position);
         }
     }
     positions
@@ -46,7 +44,7 @@ fn reserve(client: &mut Client, count: usize) -> Vec<Position> {
 }
 
 fn failed_jobs(client: &mut Client) -> BTreeSet<Position> {
-    let letters = client.failed(ORDERS, &Failed::of("bill"), 0, 100).unwrap();
+    let letters = client.failed(ORDERS, &Failed::of("bill"), FailedPage::new(0, 100)).unwrap();
     messages(letters).map(|letter| letter.failed_job().unwrap()).collect()
 }
 
@@ -70,24 +68,22 @@ fn a_position_is_two_numbers() {
 fn every_publish_goes_by_key_and_tells_its_position() {
     for partitions in [1, 3] {
         let (shop, mut client) = start(partitions);
-        let mut publisher =
-            Publisher::new(shop.client().with_partitions(), ORDERS, Level::Durable, 4, false).with_receipts();
+        let mut publisher = Publisher::new(shop.client(), ORDERS, Level::Durable, 4, false).with_receipts();
         let mut used = BTreeSet::new();
         for key in ["a", "b", "c", "d", "e", "f", "g", "h"] {
-            let job = Job::new(key.as_bytes()).key(key.as_bytes());
-            let first = client.enqueue(ORDERS, Level::Durable, &job.id(key)).unwrap().position().unwrap();
-            let after = |count| Some(Position::new(first.partition, first.offset + count));
-            assert_eq!(client.enqueue(ORDERS, Level::Durable, &job.id(key)).unwrap().position(), after(0));
-            assert_eq!(client.enqueue_batch(ORDERS, Level::Durable, None, &[job, job]).unwrap().position(), after(1));
+            let job = Publication::new(key.as_bytes()).key(key.as_bytes());
+            let first = client.publish(ORDERS, Level::Durable, &job.id(key)).unwrap().position;
+            let after = |count| first.with_offset(first.offset + count);
+            assert_eq!(client.publish(ORDERS, Level::Durable, &job.id(key)).unwrap().position, after(0));
+            assert_eq!(client.publish_batch(ORDERS, Level::Durable, None, &[job, job]).unwrap().position, after(1));
             let committed =
-                client.commit(Level::Durable, Transaction::new().enqueue(MAILS, &job).enqueue(ORDERS, &job));
-            assert_eq!(committed.unwrap().position(1), after(3));
-            assert_eq!(client.last_commit_partitions(), [0, first.partition]);
-            publisher.push(&job.message).unwrap();
+                client.commit(Level::Durable, Transaction::new().publish(MAILS, &job).publish(ORDERS, &job));
+            assert_eq!(committed.unwrap().position(1), Some(after(3)));
+            publisher.push(&job).unwrap();
             publisher.settle().unwrap();
-            assert_eq!(publisher.take_positions(), [(0, after(4).unwrap())]);
-            assert_eq!(publisher.summary().last_position, after(4));
-            let read = messages(client.read_position(ORDERS, first, 1, false).unwrap()).next().unwrap();
+            assert_eq!(publisher.take_receipts(), [(0, after(4))]);
+            assert_eq!(publisher.summary().last_position, Some(after(4)));
+            let read = messages(client.read(ORDERS, first, 1, 0, false).unwrap()).next().unwrap();
             assert_eq!((read.position(), read.value), (first, key.as_bytes()));
             used.insert(first.partition);
         }
@@ -103,9 +99,9 @@ fn p6_an_ordered_group_reads_each_partition_in_order() {
         while read.len() < published.len() {
             let last = client.fetch(ORDERS, "audit", 1, WAIT_MS, false).unwrap().last_position().unwrap();
             if last.offset == 0 {
-                assert_eq!(client.ack_position(ORDERS, "audit", last, Level::Durable), Ok((1, Level::Durable)));
+                assert_eq!(client.ack(ORDERS, "audit", last, Level::Durable).unwrap().committed, 1);
             } else {
-                client.commit(Level::Durable, Transaction::new().ack_position(ORDERS, "audit", last)).unwrap();
+                client.commit(Level::Durable, Transaction::new().ack(ORDERS, "audit", last)).unwrap();
             }
             read.push(last);
         }
@@ -115,7 +111,7 @@ fn p6_an_ordered_group_reads_each_partition_in_order() {
         let committed: Vec<_> = groups.iter().map(|group| Position::new(group.partition, group.committed)).collect();
         assert_eq!(committed, in_each(partitions, 2));
         let last = Position::new(partitions - 1, 1);
-        assert_eq!(client.seek_position(ORDERS, "audit", last), Ok(1));
+        assert_eq!(client.seek(ORDERS, "audit", SeekTo::Position(last)), Ok(vec![last]));
         assert_eq!(client.fetch(ORDERS, "audit", 9, WAIT_MS, false).unwrap().last_position(), Some(last));
     }
 }
@@ -126,17 +122,18 @@ fn seek_find_pause_and_purge_cover_all_partitions() {
         let (_shop, mut client) = start(partitions);
         fill(&mut client);
         assert_eq!(client.status(ORDERS).unwrap().durable, 2 * u64::from(partitions));
-        assert_eq!(client.find_time_all(ORDERS, 0), Ok(in_each(partitions, 0)));
-        assert_eq!(client.seek_all(ORDERS, "audit", SeekTo::End), Ok(in_each(partitions, 2)));
-        assert_eq!(client.seek(ORDERS, "audit", SeekTo::Start), Ok(0));
-        client.pause(ORDERS, "audit", true).unwrap();
+        assert_eq!(client.find_time(ORDERS, 0), Ok(in_each(partitions, 0)));
+        assert_eq!(client.seek(ORDERS, "audit", SeekTo::End), Ok(in_each(partitions, 2)));
+        assert_eq!(client.seek(ORDERS, "audit", SeekTo::Start), Ok(in_each(partitions, 0)));
+        client.pause(ORDERS, "audit").unwrap();
         assert!(client.fetch(ORDERS, "audit", 1, 0, false).unwrap().is_empty());
-        client.pause(ORDERS, "audit", false).unwrap();
-        assert_eq!(client.purge_position(ORDERS, Position::new(partitions - 1, 1)), Ok(1));
-        assert_eq!(client.purge_all(ORDERS), Ok(in_each(partitions, 2)));
+        client.resume(ORDERS, "audit").unwrap();
+        let second = Position::new(partitions - 1, 1);
+        assert_eq!(client.purge(ORDERS, SeekTo::Position(second)), Ok(vec![second]));
+        assert_eq!(client.purge(ORDERS, SeekTo::End), Ok(in_each(partitions, 2)));
         let gap = client.fetch(ORDERS, "audit", 1, WAIT_MS, false).unwrap().last_position().unwrap();
-        assert_eq!(client.ack_position(ORDERS, "audit", gap, Level::Durable), Ok((2, Level::Durable)));
-        client.delete("orders", Some("audit")).unwrap();
+        assert_eq!(client.ack(ORDERS, "audit", gap, Level::Durable).unwrap().committed, 2);
+        client.delete_group("orders", "audit").unwrap();
         assert_eq!(client.groups(ORDERS), Ok(vec![]));
     }
 }
@@ -145,7 +142,7 @@ fn seek_find_pause_and_purge_cover_all_partitions() {
 fn a_queue_of_one_partition_is_extended_to_all() {
     let (_shop, mut client) = start(3);
     for name in ["orders#1", "orders"] {
-        assert_eq!(client.open_all(Some(name), "bill", SeekTo::Start), Ok(vec![Position::new(1, 0)]));
+        assert_eq!(client.open(name, "bill", SeekTo::Start), Ok(vec![Position::new(1, 0)]));
     }
     assert_eq!(client.extend_queue(ORDERS, "bill", SeekTo::Start), Ok(in_each(3, 0)));
 }
@@ -157,19 +154,19 @@ fn p15_jobs_are_settled_by_their_names() {
         let jobs = fill(&mut client);
         assert_eq!(reserve(&mut client, jobs.len()), jobs);
         let last = jobs[jobs.len() - 1];
-        client.extend_job(ORDERS, "bill", last, LEASE_MS).unwrap();
-        client.steal_job(ORDERS, "bill", last).unwrap();
+        client.extend(ORDERS, "bill", last, LEASE_MS).unwrap();
+        client.steal(ORDERS, "bill", last).unwrap();
         assert_eq!(reserve(&mut client, 1), [last]);
-        client.confirm_jobs(ORDERS, "bill", &in_each(partitions, 0), Level::Durable).unwrap();
+        client.confirm(ORDERS, "bill", &in_each(partitions, 0), Level::Durable).unwrap();
         let pending: Vec<_> = client.pending(ORDERS, "bill", 0, 9).unwrap().iter().map(|job| job.position()).collect();
         assert_eq!(pending, in_each(partitions, 1));
-        client.commit(Level::Durable, Transaction::new().confirm_jobs(ORDERS, "bill", &pending)).unwrap();
+        client.commit(Level::Durable, Transaction::new().confirm(ORDERS, "bill", &pending)).unwrap();
         assert_eq!(client.pending(ORDERS, "bill", 0, 9), Ok(vec![]));
         let waiting = fill(&mut client);
         let due: Vec<_> = client.due(ORDERS, "bill", 0, 9).unwrap().iter().map(|job| job.position()).collect();
         assert_eq!(due, waiting);
-        assert!(client.cancel_jobs(ORDERS, "bill", &[Position::new(partitions, 2)]).is_err());
-        assert_eq!(client.cancel_jobs(ORDERS, "bill", &waiting), Ok(waiting.len() as u64));
+        assert!(client.cancel(ORDERS, "bill", &[Position::new(partitions, 2)]).is_err());
+        assert_eq!(client.cancel(ORDERS, "bill", &waiting), Ok(waiting.len() as u64));
     }
 }
 
@@ -179,52 +176,55 @@ fn a_failed_job_keeps_its_name_also_when_the_topic_grows() {
     client.create_queue(ORDERS, "bill", SeekTo::Start, &[("max-deliveries", "1")]).unwrap();
     let mut expected = BTreeSet::new();
     for partitions in ["1", "3"] {
-        client.alter("orders", &[("partitions", partitions.into())]).unwrap();
+        client.alter("orders", &[("partitions", partitions.into())], false).unwrap();
         let count = fill(&mut client).len();
         // In reverse, so that no letter has the offset of its job.
         for job in reserve(&mut client, count).into_iter().rev() {
-            client.fail_job(ORDERS, "bill", job, 0, "no paper").unwrap();
+            client.abort(ORDERS, "bill", job, 0, "no paper").unwrap();
             expected.insert(job);
-            wait_until("a dead letter", || failed_jobs(&mut shop.client().with_partitions()) == expected);
+            wait_until("a dead letter", || failed_jobs(&mut shop.client()) == expected);
         }
     }
     let all = Failed::of("bill");
-    let letters = client.failed(ORDERS, &all, 0, 100).unwrap();
+    let letters = client.failed(ORDERS, &all, FailedPage::new(0, 100)).unwrap();
     let logs: Vec<_> = letters.by_log().map(|batch| (batch.log().unwrap(), batch.messages())).collect();
     assert_eq!(logs, ["orders.dead", "orders#0.dead", "orders#1.dead", "orders#2.dead"].map(|log| (log, 2)));
-    assert_eq!(client.failed_in_own_log(ORDERS, &all, 1, 100, true).unwrap().messages(), 1);
+    assert_eq!(
+        client
+            .failed(ORDERS, &all, FailedPage { own_log: true, since_creation: true, ..FailedPage::new(1, 100) })
+            .unwrap()
+            .messages(),
+        1
+    );
     let (discarded, retried) = ([Position::new(0, 0), Position::new(0, 3), Position::new(1, 1)], Position::new(2, 0));
-    assert_eq!(client.discard_jobs(ORDERS, &all, &discarded), Ok(3));
-    assert_eq!(client.retry_jobs(ORDERS, &all, &[retried]), Ok(1));
+    assert_eq!(client.discard(ORDERS, &all, Some(&discarded)), Ok(3));
+    assert_eq!(client.retry(ORDERS, &all, Some(&[retried])), Ok(1));
     expected.retain(|job| !discarded.contains(job) && *job != retried);
     assert_eq!(failed_jobs(&mut client), expected);
     assert_eq!(reserve(&mut client, 1), [Position::new(2, 2)]);
 }
 
 #[test]
-fn the_offset_of_a_letter_is_refused_once_the_topic_has_grown() {
+fn a_letter_keeps_its_position_when_the_topic_grows() {
     let (shop, mut client) = start(1);
     client.create_queue(ORDERS, "bill", SeekTo::Start, &[("max-deliveries", "1")]).unwrap();
     let fail = |client: &mut Client| {
         let count = fill(client).len();
         for job in reserve(client, count) {
-            client.fail_job(ORDERS, "bill", job, 0, "no paper").unwrap();
-            wait_until("a dead letter", || failed_jobs(&mut shop.client().with_partitions()).contains(&job));
+            client.abort(ORDERS, "bill", job, 0, "no paper").unwrap();
+            wait_until("a dead letter", || failed_jobs(&mut shop.client()).contains(&job));
         }
     };
     let all = Failed::of("bill");
     fail(&mut client);
-    assert_eq!(client.discard(ORDERS, &all, Some(&[1])), Ok(1));
-    client.alter("orders", &[("partitions", "2".into())]).unwrap();
+    assert_eq!(client.discard(ORDERS, &all, Some(&[Position::bare(1)])), Ok(1));
+    client.alter("orders", &[("partitions", "2")], false).unwrap();
     fail(&mut client);
 
-    assert!(matches!(client.retry(ORDERS, &all, Some(&[0])), Err(Error::Request(_))));
-    assert!(matches!(client.discard(ORDERS, &all, Some(&[0])), Err(Error::Request(_))));
-    assert!(shop.client().discard(ORDERS, &all, Some(&[0])).unwrap_err().is(Code::BadName));
     assert_eq!(failed_jobs(&mut client).len(), 5);
 
-    assert_eq!(client.discard_in_own_log(ORDERS, &all, &[0]), Ok(1));
-    assert_eq!(client.discard(Some("orders#1"), &all, Some(&[0])), Ok(1));
+    assert_eq!(client.discard(ORDERS, &all, Some(&[Position::bare(0)])), Ok(1));
+    assert_eq!(client.discard("orders#1", &all, Some(&[Position::bare(0)])), Ok(1));
     let left = [Position::new(0, 2), Position::new(0, 3), Position::new(1, 1)];
     assert_eq!(failed_jobs(&mut client), BTreeSet::from(left));
 }
@@ -248,7 +248,7 @@ fn p15_one_worker_takes_jobs_from_all_partitions_in_turn() {
 #[test]
 fn a_worker_reports_partitions_without_its_queue_and_leaves_them_alone() {
     let (shop, mut client) = start(3);
-    client.open(Some("orders#1"), "bill", SeekTo::Start).unwrap();
+    client.open("orders#1", "bill", SeekTo::Start).unwrap();
     let notices = Working::start(Worker::new(&shop.address, ORDERS, "bill").concurrency(2), |_| Ok(())).stop();
     assert!(matches!(notices[..], [Notice::QueuePartial { missing: 2, .. }]), "{notices:?}");
     assert_eq!(client.queues(ORDERS).unwrap().len(), 1);
@@ -265,7 +265,7 @@ fn a_worker_serves_the_healthy_partitions_beside_a_missing_one() {
     gate.open();
     let working = Working::start(Worker::new(&shop.address, ORDERS, "bill"), gate.handler());
     working.wait_for(|notice| matches!(notice, Notice::Retrying(_)));
-    shop.client().enqueue(Some("orders#2"), Level::Durable, &Job::new(b"order")).unwrap();
+    shop.client().publish("orders#2", Level::Durable, &Publication::new(b"order")).unwrap();
     wait_until("a job", || gate.came().len() == 1);
     working.stop();
 }
@@ -277,31 +277,17 @@ fn p7_a_worker_reports_the_jobs_that_wait_for_a_damaged_one() {
     let shop = Shop { broker: Some(broker), address, data };
     let mut client = shop.client();
     for value in [b"paid", b"sent"] {
-        client.enqueue(None, Level::Durable, &Job::new(value).key(b"anna")).unwrap();
+        client.publish("default", Level::Durable, &Publication::new(value).key(b"anna")).unwrap();
     }
-    client.create_queue(None, "bill", SeekTo::Start, &[("order", "key")]).unwrap();
-    wait_until("the keys", || shop.client().queues(None).unwrap()[0].blocked == 1);
+    client.create_queue("default", "bill", SeekTo::Start, &[("order", "key")]).unwrap();
+    wait_until("the keys", || shop.client().queues("default").unwrap()[0].blocked == 1);
     let path = shop.data.path().join("data/topics/default/log/00000000000000000000.log");
     let at = std::fs::read(&path).unwrap().windows(4).position(|bytes| bytes == b"paid").unwrap();
     std::fs::File::options().write(true).open(&path).unwrap().write_all_at(b"P", at as u64).unwrap();
 
-    let working = Working::start(Worker::new(&shop.address, None, "bill").concurrency(2), |_| Ok(()));
+    let working = Working::start(Worker::new(&shop.address, "default", "bill").concurrency(2), |_| Ok(()));
     working.wait_for(|notice| matches!(notice, Notice::DamagedJobs { damaged: 1, blocked: 1, .. }));
     working.stop();
-}
-
-#[test]
-fn a_program_that_has_not_asked_sees_no_change() {
-    let (shop, mut client) = start(3);
-    let jobs = fill(&mut client);
-    let working = Working::start(Worker::new(&shop.address, Some("orders#2"), "bill"), |_| Err("no".into()));
-    working.wait_for(|notice| matches!(notice, Notice::Failed { offset: 0, .. }));
-    working.stop();
-    let mut released = shop.client();
-    assert!(released.fetch(ORDERS, "audit", 1, 0, false).unwrap_err().is(Code::BadName));
-    assert!(released.reserve(ORDERS, "bill", 1, 0, LEASE_MS, false).unwrap_err().is(Code::BadName));
-    assert_eq!(released.enqueue(ORDERS, Level::Durable, &Job::new(b"x")).unwrap().position(), None);
-    assert!(released.cancel_jobs(ORDERS, "bill", &jobs[2..]).unwrap_err().to_string().contains("with_partitions"));
 }
 
 #[test]
@@ -311,39 +297,35 @@ fn an_async_client_keeps_its_partitions_on_a_new_connection() {
     let jobs = fill(&mut client);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let task = runtime.spawn(async move {
-        let mut client = AsyncClient::connect(&shop.address, Options::default()).await?.with_partitions();
-        client.cancel_jobs(ORDERS, "bill", &jobs[..3]).await?;
+        let mut client = AsyncClient::connect(&shop.address, Options::default()).await?;
+        client.cancel(ORDERS, "bill", &jobs[..3]).await?;
         shop.broker = None;
         assert!(client.ping().await.is_err());
         shop.start_broker();
-        client.cancel_jobs(ORDERS, "bill", &jobs).await
+        client.cancel(ORDERS, "bill", &jobs).await
     });
     assert_eq!(runtime.block_on(task).unwrap(), Ok(3));
 }
 
 #[test]
-fn an_older_broker_gets_an_offset_only_where_it_means_the_same() {
-    let (near, far) = UnixStream::pair().unwrap();
-    let broker = thread::spawn(move || {
-        let mut requests = BufReader::new(&far).lines().map(Result::unwrap);
-        for (request, reply) in [
-            ("ENABLE partitions", "ENABLED"),
-            ("PING", "PONG"),
-            ("CANCEL @orders bill 5", "CANCELLED 1"),
-            ("PUB @orders DURABLE x", "OK 6 DURABLE"),
-            ("PARTITIONS @orders", "ERR BAD_REQUEST no verb"),
-            ("SETTINGS @orders", "SETTING partitions 2 topic\nEND 1"),
-        ] {
-            assert_eq!(requests.next().as_deref(), Some(request));
-            writeln!(&far, "{reply}").unwrap();
+fn a_consumer_of_dead_letters_gets_all_of_them_when_the_topic_grows() {
+    let (shop, mut client) = start(1);
+    client.create_queue(ORDERS, "bill", SeekTo::Start, &[]).unwrap();
+    let (mut consumer, mut failed, mut seen) = (shop.client(), BTreeSet::new(), Vec::new());
+    for partitions in ["1", "3"] {
+        client.alter(ORDERS, &[("partitions", partitions)], false).unwrap();
+        let count = fill(&mut client).len();
+        for job in reserve(&mut client, count) {
+            client.reject(ORDERS, "bill", job, "no paper").unwrap();
+            failed.insert(job);
         }
-    });
-    let mut client = Client::over(near, "old", Options::default()).unwrap().with_partitions();
-    let too_old = Err(Error::Request("the broker at old takes no positions; upgrade it".into()));
-    assert_eq!(client.cancel_jobs(ORDERS, "bill", &[Position::new(0, 5)]), Ok(1));
-    assert_eq!(client.cancel_jobs(ORDERS, "bill", &[Position::new(1, 5)]), too_old);
-    assert_eq!(client.discard_jobs(ORDERS, &Failed::of("bill"), &[Position::new(0, 5)]), too_old);
-    assert_eq!(client.store(ORDERS, Level::Durable, &Publication::new(b"x")).unwrap().position(), None);
-    assert_eq!(client.partitions("orders").unwrap(), ["orders#0", "orders#1"]);
-    broker.join().unwrap();
+        while seen.len() < failed.len() {
+            let letters = consumer.fetch("orders.dead", "audit", 1, WAIT_MS, true).unwrap();
+            seen.extend(messages(letters).map(|letter| letter.failed_job().unwrap()));
+            let last = letters.last_position().unwrap();
+            consumer.ack("orders.dead", "audit", last, Level::Default).unwrap();
+        }
+    }
+    assert_eq!(BTreeSet::from_iter(seen), failed);
+    assert!(client.groups("orders.dead").unwrap().iter().all(|group| group.lag == 0));
 }

@@ -4,11 +4,11 @@ use super::*;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 
-const SENT: Option<&str> = Some("sent");
+const SENT: &str = "sent";
 
 fn shop_with_results(settings: &[(&str, &str)]) -> Shop {
     let shop = Shop::start(settings);
-    shop.client().create("sent").unwrap();
+    shop.client().create("sent", &[]).unwrap();
     shop
 }
 
@@ -87,7 +87,7 @@ fn p21_of_two_overlapping_runs_one_publishes() {
         let working = Working::with_results(shop.worker("send").options(options.clone()), gated(&gate));
         wait_until("a job", || gate.came().len() == 1);
         let other = Working::with_results(shop.worker("send").options(options), gated(&gate));
-        shop.client().steal(MAILS, "send", 0).unwrap();
+        shop.client().steal(MAILS, "send", Position::bare(0)).unwrap();
         wait_until("a second run", || gate.came().len() == 2);
         gate.open();
         let notices = [working.stop(), other.stop()].concat();
@@ -102,7 +102,7 @@ fn p21_a_run_whose_lease_has_expired_publishes_nothing() {
     shop.publish(&["a"]);
     let working = Working::with_results(shop.worker("send").options(named()), gated(&gate));
     wait_until("a job", || gate.came().len() == 1);
-    Client::connect(&shop.address, named()).unwrap().extend(MAILS, "send", 0, 1).unwrap();
+    Client::connect(&shop.address, named()).unwrap().extend(MAILS, "send", Position::bare(0), 1).unwrap();
     wait_until("expired", || shop.queue("send").reserved == 0);
     gate.open();
     shop.wait_for_confirmed("send", 1);
@@ -134,13 +134,13 @@ fn p21_refused_results_fail_the_job() {
     shop.publish(&["nowhere", ""]);
     let working = Working::with_results(shop.worker("send"), |job| {
         let mut results = result_of(&job, Transaction::new());
-        results.publish(Some(str::from_utf8(&job.value)?), &Publication::new(b"x"));
+        results.publish(str::from_utf8(&job.value)?, &Publication::new(b"x"));
         Ok(results)
     });
     shop.wait_for_confirmed("send", 2);
     assert_eq!((working.stop().len(), sent(&shop).len()), (2, 0));
     let refused = Failed { text: Some(b"its results were refused"), ..Failed::of("send") };
-    assert_eq!(shop.client().failed(MAILS, &refused, 0, 10).unwrap().messages(), 2);
+    assert_eq!(shop.client().failed(MAILS, &refused, FailedPage::new(0, 10)).unwrap().messages(), 2);
 }
 
 #[test]
@@ -149,13 +149,13 @@ fn p21_a_job_waits_while_the_topic_of_its_results_is_full() {
     let mut client = shop.client();
     let filler = vec![b'x'; 1 << 19];
     for _ in 0..3 {
-        client.store(SENT, Level::Durable, &Publication::new(&filler)).unwrap();
+        client.publish(SENT, Level::Durable, &Publication::new(&filler)).unwrap();
     }
-    client.alter("sent", &[("capacity-bytes", (1 << 20).to_string())]).unwrap();
+    client.alter("sent", &[("capacity-bytes", &(1 << 20).to_string())], false).unwrap();
     shop.publish(&["a"]);
     let working = Working::with_results(shop.worker("send"), |job| Ok(result_of(&job, Transaction::new())));
     working.wait_for(|notice| matches!(notice, Notice::Retrying(error) if error.is(Code::OverCapacity)));
-    client.alter("sent", &[("capacity-bytes", "0".into())]).unwrap();
+    client.alter("sent", &[("capacity-bytes", "0")], false).unwrap();
     shop.wait_for_confirmed("send", 1);
     assert_eq!(working.stop(), []);
     assert_eq!(sent(&shop)[3..], ["a 1"]);
@@ -165,7 +165,7 @@ fn p21_a_job_waits_while_the_topic_of_its_results_is_full() {
 fn p16_a_job_whose_results_are_a_duplicate_is_confirmed() {
     let shop = shop_with_results(&[]);
     shop.publish(&["a", "a"]);
-    let working = Working::with_results(shop.worker("send"), |job| Ok(result_of(&job, Transaction::with_text_id("x"))));
+    let working = Working::with_results(shop.worker("send"), |job| Ok(result_of(&job, Transaction::with_id("x"))));
     shop.wait_for_confirmed("send", 2);
     assert_eq!(working.stop(), []);
     assert_eq!(sent(&shop), ["a 1"]);
@@ -177,8 +177,8 @@ fn a_job_is_confirmed_after_its_topic_has_grown() {
     shop.publish(&["a"]);
     let working = Working::with_results(shop.worker("send"), gated(&gate));
     wait_until("a job", || gate.came().len() == 1);
-    shop.client().alter("mails", &[("partitions", "3".into())]).unwrap();
-    shop.client().enqueue(Some("mails#2"), Level::Durable, &Job::new(b"b")).unwrap();
+    shop.client().alter("mails", &[("partitions", "3")], false).unwrap();
+    shop.client().publish("mails#2", Level::Durable, &Publication::new(b"b")).unwrap();
     gate.open();
     wait_until("the job of the new partition", || gate.came().len() == 2 || working.thread.is_finished());
     assert_eq!(working.stop(), []);

@@ -30,7 +30,7 @@ pub enum Delivered<'a> {
 /// A delivered message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Message<'a> {
-    /// Its partition. Always 0 unless [`Client::has_partitions`](crate::Client::has_partitions).
+    /// Its partition.
     pub partition: u32,
     /// Its offset.
     pub offset: u64,
@@ -38,12 +38,14 @@ pub struct Message<'a> {
     pub value: &'a [u8],
     /// `time=… key=… h.…=…` as received. Empty unless the request asked for META.
     attributes: &'a [u8],
+    /// See [`Position::bare`].
+    has_bare_position: bool,
 }
 
 impl<'a> Message<'a> {
     /// Its partition and its offset.
     pub fn position(&self) -> Position {
-        Position::new(self.partition, self.offset)
+        if self.has_bare_position { Position::bare(self.offset) } else { Position::new(self.partition, self.offset) }
     }
 
     /// Of a dead letter: the name of the job that has failed, which is its position in its own topic. `None` for other
@@ -76,7 +78,7 @@ impl<'a> Message<'a> {
     }
 
     /// The text that was its id, such as `order-77`. A dead letter and a retry keep it. `None` unless the request asked
-    /// for META after [`Client::enable_job_details`](crate::Client::enable_job_details), and if the text has more than
+    /// for META, and if the text has more than
     /// 255 bytes or a broker before 0.7.0 has stored the message.
     pub fn id_text(&self) -> Option<String> {
         self.attribute(b"idText=").map(decoded_text)
@@ -116,6 +118,12 @@ impl<'a> Message<'a> {
     }
 }
 
+/// Whether this is a log such as `orders.dead`, and not `orders#0.dead` or one without dead letters.
+pub(crate) fn has_bare_positions(log: &str) -> bool {
+    let is_partition = |name: &str| name.rsplit_once('#').is_some_and(|(_, index)| index.parse::<u32>().is_ok());
+    log.strip_suffix(".dead").is_some_and(|of_jobs| !is_partition(of_jobs))
+}
+
 fn decoded(text: &[u8]) -> Cow<'_, [u8]> {
     if memchr(b'%', text).is_none() {
         return Cow::Borrowed(text);
@@ -127,7 +135,7 @@ fn decoded(text: &[u8]) -> Cow<'_, [u8]> {
 /// Where an entry is in the bytes of the reply, as (start, end). So nothing is copied.
 #[derive(Clone, Copy, Debug)]
 enum Entry {
-    Message { partition: u32, offset: u64, attributes: (u32, u32), value: (u32, u32) },
+    Message { partition: u32, is_bare: bool, offset: u64, attributes: (u32, u32), value: (u32, u32) },
     Gap { first: u64, next: u64 },
 }
 
@@ -146,6 +154,8 @@ pub struct BatchParser {
     entries: Vec<Entry>,
     sources: Vec<Source>,
     messages: u64,
+    /// The messages that precede any `FROM` line have bare positions.
+    is_topic_bare: bool,
     /// Where the next entry begins.
     at: usize,
     /// There is no line end between `at` and here.
@@ -171,12 +181,18 @@ impl BatchParser {
         (self.messages, self.at, self.searched) = (0, 0, 0);
     }
 
+    /// Names the topic of the request. A reply without a `FROM` line has the messages of that log.
+    pub(crate) fn set_topic(&mut self, topic: &str) {
+        self.is_topic_bare = has_bare_positions(topic);
+    }
+
     /// Reads on in `reply`: all bytes received since the reply began.
     ///
     /// # Errors
     /// [`Error::Protocol`] where the bytes are no reply with messages.
     pub fn advance(&mut self, reply: &[u8]) -> Result<Progress, Error> {
         let mut partition = self.sources.last().map_or(0, |source| source.partition);
+        let mut is_bare = self.sources.last().map_or(self.is_topic_bare, |source| has_bare_positions(&source.name));
         loop {
             let from = self.at.max(self.searched);
             let Some(end) = memchr(b'\n', &reply[from..]) else {
@@ -194,7 +210,7 @@ impl BatchParser {
                     return Err(unexpected("MSG <offset> <payload>", text));
                 };
                 let value = ((self.at + 4 + used + 1) as u32, end as u32);
-                self.entries.push(Entry::Message { partition, offset, attributes: (0, 0), value });
+                self.entries.push(Entry::Message { partition, is_bare, offset, attributes: (0, 0), value });
                 self.messages += 1;
                 self.at = end + 1;
                 continue;
@@ -221,6 +237,7 @@ impl BatchParser {
                 }
                 self.entries.push(Entry::Message {
                     partition,
+                    is_bare,
                     offset,
                     attributes: (attributes as u32, end as u32),
                     value: ((end + 1) as u32, value_end as u32),
@@ -242,8 +259,9 @@ impl BatchParser {
                 let (Some(name), Some(index)) = (words(rest).next(), Fields(rest).partition()) else {
                     return Err(unexpected("FROM <name> partition=<index>", text));
                 };
-                partition = index;
-                self.sources.push(Source { name: decoded_text(name), partition, first_entry: self.entries.len() });
+                let name = decoded_text(name);
+                (partition, is_bare) = (index, has_bare_positions(&name));
+                self.sources.push(Source { name, partition, first_entry: self.entries.len() });
                 self.at = end + 1;
                 continue;
             }
@@ -264,7 +282,13 @@ impl BatchParser {
 
     /// The messages that were found. `reply` must be the bytes that were given to [`BatchParser::advance`].
     pub fn batch<'a>(&'a self, reply: &'a [u8]) -> Batch<'a> {
-        Batch { entries: &self.entries, sources: &self.sources, messages: self.messages, reply }
+        Batch {
+            entries: &self.entries,
+            sources: &self.sources,
+            messages: self.messages,
+            is_topic_bare: self.is_topic_bare,
+            reply,
+        }
     }
 }
 
@@ -274,11 +298,13 @@ pub struct Batch<'a> {
     entries: &'a [Entry],
     sources: &'a [Source],
     messages: u64,
+    is_topic_bare: bool,
     reply: &'a [u8],
 }
 
 impl<'a> Batch<'a> {
-    pub(crate) const EMPTY: Batch<'a> = Batch { entries: &[], sources: &[], messages: 0, reply: &[] };
+    pub(crate) const EMPTY: Batch<'a> =
+        Batch { entries: &[], sources: &[], messages: 0, is_topic_bare: false, reply: &[] };
 
     /// How many messages there are, without gaps.
     pub fn messages(&self) -> u64 {
@@ -290,8 +316,8 @@ impl<'a> Batch<'a> {
         self.entries.is_empty()
     }
 
-    /// The name of the log that the messages come from, such as `orders#2`. Requests that take bare offsets take it as
-    /// their topic. `None`: the log that the request named. See also [`Batch::by_log`].
+    /// The name of the log that the messages come from, such as `orders#2`.
+    /// `None`: the log that the request named. See also [`Batch::by_log`].
     pub fn log(&self) -> Option<&'a str> {
         self.sources.first().map(|source| source.name.as_str())
     }
@@ -308,7 +334,8 @@ impl<'a> Batch<'a> {
             Entry::Message { offset, .. } => offset,
             Entry::Gap { next, .. } => next.checked_sub(1)?,
         };
-        Some(Position::new(last.partition(), offset))
+        let is_bare = last.log().map_or(self.is_topic_bare, has_bare_positions);
+        Some(if is_bare { Position::bare(offset) } else { Position::new(last.partition(), offset) })
     }
 
     /// A batch for each log that has messages or gaps here. Only a list of failed jobs can have several.
@@ -324,7 +351,7 @@ impl<'a> Batch<'a> {
         let end = self.sources.get(index + 1).map_or(self.entries.len(), |next| next.first_entry);
         let entries = &self.entries[self.sources[index].first_entry..end];
         let messages = entries.iter().filter(|entry| matches!(entry, Entry::Message { .. })).count() as u64;
-        Batch { entries, sources: &self.sources[index..=index], messages, reply: self.reply }
+        Batch { entries, sources: &self.sources[index..=index], messages, ..self }
     }
 
     /// The messages and gaps, in order.
@@ -332,9 +359,13 @@ impl<'a> Batch<'a> {
         let reply = self.reply;
         let part = move |(from, to): (u32, u32)| &reply[from as usize..to as usize];
         self.entries.iter().map(move |entry| match *entry {
-            Entry::Message { partition, offset, attributes, value } => {
-                Delivered::Message(Message { partition, offset, value: part(value), attributes: part(attributes) })
-            }
+            Entry::Message { partition, is_bare, offset, attributes, value } => Delivered::Message(Message {
+                partition,
+                offset,
+                value: part(value),
+                attributes: part(attributes),
+                has_bare_position: is_bare,
+            }),
             Entry::Gap { first, next } => Delivered::Gap { first, next },
         })
     }

@@ -3,49 +3,50 @@
 use super::percent;
 use crate::error::{BrokerError, Error};
 use crate::level::Level;
+use crate::position::Position;
 
-/// Reads the reply to a publish from a line without its end: the offset of the message (of a batch: of its first message) and
-/// the level that it has reached.
+/// The broker has a message, at least at the level that was requested.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Receipt {
+    /// Where it is, which is also the name of the job. Of a batch: the first message, which the others follow.
+    pub position: Position,
+    /// How safe it is.
+    pub level: Level,
+    /// Whether the topic already had a message with this id, perhaps from an attempt whose reply was lost. The receipt
+    /// then describes that message.
+    pub duplicate: bool,
+}
+
+/// Reads the reply to a publish from a line without its end.
 ///
-/// `asked` is the level that the request named. It is reported where a newer broker names a level that this client doesn't
-/// know.
+/// `requested` is the level that the request named. It is reported where a newer broker names a level that this client
+/// doesn't know.
 ///
 /// # Errors
-/// [`Error::Broker`] where the broker refused the request, so that nothing was stored. [`Error::Protocol`] where the line is no
-/// reply to a publish.
-pub fn publish_reply(line: &[u8], asked: Level) -> Result<(u64, Level), Error> {
-    marked_publish_reply(line, asked).map(|reply| (reply.offset, reply.level))
+/// [`Error::Broker`] where the broker refused the request. [`Error::Protocol`] where the line is no reply to a publish.
+pub fn publish_reply(line: &[u8], requested: Level) -> Result<Receipt, Error> {
+    expect_reply(line, "OK ", |rest| parse_receipt(rest, requested))
 }
 
-/// The reply to a publish.
-pub(crate) struct PublishReply {
-    pub(crate) offset: u64,
-    pub(crate) level: Level,
-    pub(crate) is_duplicate: bool,
-    /// 0 if the reply names none.
-    pub(crate) partition: u32,
-}
-
-/// As [`publish_reply`], with the fields that `ENABLE` adds.
-pub(crate) fn marked_publish_reply(line: &[u8], asked: Level) -> Result<PublishReply, Error> {
-    expect_reply(line, "OK ", |rest| {
-        let (offset, used) = digits(rest)?;
-        let mut words = rest.get(used..)?.strip_prefix(b" ")?.split(|byte| *byte == b' ').peekable();
-        let level = parse_level(words.next()?, asked)?;
-        // A batch also has the number of its messages.
-        words.next_if(|count| parse_number(count).is_some());
-        let mut reply = PublishReply { offset, level, is_duplicate: false, partition: 0 };
-        for word in words {
-            if let Some(index) = word.strip_prefix(b"partition=") {
-                reply.partition = parse_partition(index)?;
-            } else if word == b"duplicate=yes" {
-                reply.is_duplicate = true;
-            } else if !word.contains(&b'=') {
-                return None;
-            }
+/// Reads what follows `OK `.
+pub(crate) fn parse_receipt(rest: &[u8], requested: Level) -> Option<Receipt> {
+    let (offset, used) = digits(rest)?;
+    let mut words = rest.get(used..)?.strip_prefix(b" ")?.split(|byte| *byte == b' ').peekable();
+    let level = parse_level(words.next()?, requested).filter(|level| *level >= requested.least())?;
+    // A batch also has the number of its messages.
+    words.next_if(|count| parse_number(count).is_some());
+    let mut receipt = Receipt { position: Position::new(0, offset), level, duplicate: false };
+    for word in words {
+        if let Some(index) = word.strip_prefix(b"partition=") {
+            receipt.position.partition = parse_partition(index)?;
+        } else if word == b"duplicate=yes" {
+            receipt.duplicate = true;
+        } else if !word.contains(&b'=') {
+            return None;
         }
-        Some(reply)
-    })
+    }
+    Some(receipt)
 }
 
 /// Reads `<number> <level>`. `asked` is the level that the request named.
@@ -79,7 +80,8 @@ pub fn expect_reply<T>(line: &[u8], start: &str, parse: impl FnOnce(&[u8]) -> Op
 pub(super) fn broker_error(text: &[u8]) -> BrokerError {
     let text = String::from_utf8_lossy(text);
     let (code, sentence) = text.split_once(' ').unwrap_or((&text, ""));
-    BrokerError { code: code.to_owned(), sentence: sentence.to_owned() }
+    let (code, fields) = code.split_once(';').unwrap_or((code, ""));
+    BrokerError { code: code.to_owned(), fields: fields.to_owned(), sentence: sentence.to_owned() }
 }
 
 /// The error for a line that is no reply to the request. It shows how the line begins.
@@ -113,7 +115,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// The text of a percent-encoded value. Older brokers don't encode, so a value with a stray `%` stays as it is.
+/// The text of a percent-encoded value. A value with a stray `%` stays as it is.
 pub(crate) fn decoded_text(value: &[u8]) -> String {
     String::from_utf8_lossy(percent::decode(value).as_deref().unwrap_or(value)).into_owned()
 }

@@ -8,31 +8,84 @@ use super::percent;
 use crate::error::Error;
 use crate::level::Level;
 use crate::place::SeekTo;
+use crate::position::Position;
 use memchr::memchr;
 use std::time::{Duration, SystemTime};
 
-/// A message to publish.
-#[derive(Clone, Copy, Debug, Default)]
+/// A message to publish: `Publication::new(b"welcome").key(b"anna").id("welcome-anna")`.
+#[derive(Clone, Copy, Debug)]
 pub struct Publication<'a> {
     /// The message itself: any bytes.
     pub value: &'a [u8],
-    /// Its key: any bytes.
+    /// Its key: any bytes. It chooses the partition.
     pub key: Option<&'a [u8]>,
     /// Its headers as (name, value), in order.
     pub headers: &'a [(Vec<u8>, Vec<u8>)],
+    /// Which of its empty parts are null.
+    pub nulls: &'a Nulls,
     /// A time that the publisher chooses, milliseconds since 1970. The broker stores it beside the time at which it accepts the
     /// message.
     pub sent_ms: Option<i64>,
-    /// A producer's number, and the number of this publish. The broker stores a publish with the same id only once, and answers
-    /// each repetition with the first offset. It remembers the last ids of each producer (topic settings `dedup-sequences` and
-    /// `dedup-ms`).
-    pub id: Option<(u64, u32)>,
+    /// The broker stores a publish with the same id only once, and answers each repetition with the first position.
+    pub id: Option<Id<'a>>,
+    /// When work queues deliver it.
+    pub due: Due,
+    /// In a topic with the setting `priorities`, work queues deliver the jobs of the highest first. The lowest is 0.
+    pub priority: u32,
+    /// For `plimsoll import`: the text of the id that the message had in its first topic.
+    #[doc(hidden)]
+    pub earlier_id: Option<&'a str>,
 }
 
 impl<'a> Publication<'a> {
     /// A message with nothing but a value.
     pub fn new(value: &'a [u8]) -> Publication<'a> {
-        Publication { value, ..Publication::default() }
+        Publication {
+            value,
+            key: None,
+            headers: &[],
+            nulls: Nulls::NONE,
+            sent_ms: None,
+            id: None,
+            due: Due::Now,
+            priority: 0,
+            earlier_id: None,
+        }
+    }
+
+    /// The same with a key. A queue with `order=key` delivers the jobs of one key one after the other.
+    pub fn key(self, key: &'a [u8]) -> Publication<'a> {
+        Publication { key: Some(key), ..self }
+    }
+
+    /// The same with an id.
+    pub fn id(self, id: impl Into<Id<'a>>) -> Publication<'a> {
+        Publication { id: Some(id.into()), ..self }
+    }
+
+    /// The same for later.
+    pub fn after(self, delay: Duration) -> Publication<'a> {
+        Publication { due: Due::After(delay), ..self }
+    }
+
+    /// The same for this time.
+    pub fn at(self, time: SystemTime) -> Publication<'a> {
+        Publication { due: Due::At(time), ..self }
+    }
+
+    /// The same with a priority.
+    pub fn priority(self, priority: u32) -> Publication<'a> {
+        Publication { priority, ..self }
+    }
+
+    /// Whether it has more than a value, an id and a priority, which a batch states once for all its messages.
+    pub(crate) fn has_attributes(&self) -> bool {
+        self.key.is_some()
+            || !self.headers.is_empty()
+            || !self.nulls.is_empty()
+            || self.sent_ms.is_some()
+            || self.due != Due::Now
+            || self.earlier_id.is_some()
     }
 }
 
@@ -49,106 +102,6 @@ pub enum Due {
     At(SystemTime),
 }
 
-/// A message for work queues.
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct Job<'a> {
-    /// Its content.
-    pub message: Publication<'a>,
-    /// A text such as `order-17`, instead of [`Publication::id`]. The topic stores a job with the same id only once, within its
-    /// settings `dedup-ms` and `dedup-texts`.
-    pub id: Option<&'a str>,
-    /// When it is delivered.
-    pub due: Due,
-    /// For `plimsoll import`: the text of the id that the message had in its first topic.
-    #[doc(hidden)]
-    pub earlier_id: Option<&'a str>,
-    /// In a topic with the setting `priorities`, work queues deliver the jobs of the highest first. The lowest is 0.
-    pub priority: u32,
-}
-
-impl<'a> Job<'a> {
-    /// A job with this value, which is due at once.
-    pub fn new(value: &'a [u8]) -> Job<'a> {
-        Publication::new(value).into()
-    }
-
-    /// The same with a key. A queue with `order=key` delivers the jobs of one key one after the other.
-    pub fn key(self, key: &'a [u8]) -> Job<'a> {
-        Job { message: Publication { key: Some(key), ..self.message }, ..self }
-    }
-
-    /// The same with an id.
-    pub fn id(self, id: &'a str) -> Job<'a> {
-        Job { id: Some(id), ..self }
-    }
-
-    /// The same for later.
-    pub fn after(self, delay: Duration) -> Job<'a> {
-        Job { due: Due::After(delay), ..self }
-    }
-
-    /// The same for this time.
-    pub fn at(self, time: SystemTime) -> Job<'a> {
-        Job { due: Due::At(time), ..self }
-    }
-
-    /// The same with a priority.
-    pub fn priority(self, priority: u32) -> Job<'a> {
-        Job { priority, ..self }
-    }
-
-    pub(crate) fn has_id(&self) -> bool {
-        self.id.is_some() || self.message.id.is_some()
-    }
-}
-
-impl<'a> From<Publication<'a>> for Job<'a> {
-    fn from(message: Publication<'a>) -> Job<'a> {
-        Job { message, ..Job::default() }
-    }
-}
-
-/// Appends the request that publishes a job.
-///
-/// # Errors
-/// [`Error::Request`] where the topic's name or the id is empty, or the job has two ids. Nothing is appended then.
-pub fn encode_job(out: &mut Vec<u8>, topic: Option<&str>, level: Level, job: &Job<'_>) -> Result<(), Error> {
-    encode_job_with_nulls(out, topic, level, job, Nulls::NONE)
-}
-
-/// As [`encode_job`], for a message with null parts.
-///
-/// # Errors
-/// As [`encode_job`].
-pub fn encode_job_with_nulls(
-    out: &mut Vec<u8>,
-    topic: Option<&str>,
-    level: Level,
-    job: &Job<'_>,
-    nulls: &Nulls,
-) -> Result<(), Error> {
-    if job.id.is_some_and(|id| id.is_empty() || job.message.id.is_some()) {
-        return Err(Error::Request("a job has one id, and it can't be empty".into()));
-    }
-    begin(out, "PUBN", topic)?;
-    append_word(out, level.as_str().as_bytes());
-    append_number(out, job.message.value.len() as u64);
-    append_attributes(out, &job.message);
-    append_id(out, job.id.map(Id::Text));
-    if let Some(text) = job.earlier_id {
-        out.extend_from_slice(b" idText=");
-        percent::encode(out, text.as_bytes());
-    }
-    append_due(out, job.due);
-    append_priority(out, job.priority);
-    nulls.append(out);
-    out.push(b'\n');
-    out.extend_from_slice(job.message.value);
-    out.push(b'\n');
-    Ok(())
-}
-
 fn append_due(out: &mut Vec<u8>, due: Due) {
     // Rounded up, so that it is never early.
     let ms = |time: Duration| time.as_nanos().div_ceil(1_000_000);
@@ -162,7 +115,6 @@ fn append_due(out: &mut Vec<u8>, due: Due) {
     }
 }
 
-/// An older broker knows no priorities, and the lowest needs no word.
 fn append_priority(out: &mut Vec<u8>, priority: u32) {
     if priority > 0 {
         append_word(out, format!("priority={priority}").as_bytes());
@@ -172,10 +124,23 @@ fn append_priority(out: &mut Vec<u8>, priority: u32) {
 /// The id of a publish, of either kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Id<'a> {
-    /// As [`Publication::id`].
+    /// A producer's number, and the number of this publish. The topic remembers the last ids of each producer, within
+    /// its settings `dedup-sequences` and `dedup-ms`.
     Numbers((u64, u32)),
-    /// As the id of a [`Job`].
+    /// A text such as `order-17`. The topic remembers it within its settings `dedup-texts` and `dedup-ms`.
     Text(&'a str),
+}
+
+impl From<(u64, u32)> for Id<'_> {
+    fn from(numbers: (u64, u32)) -> Self {
+        Id::Numbers(numbers)
+    }
+}
+
+impl<'a> From<&'a str> for Id<'a> {
+    fn from(text: &'a str) -> Self {
+        Id::Text(text)
+    }
 }
 
 /// One word of a request line.
@@ -193,6 +158,8 @@ pub enum Word<'a> {
     Setting(&'a str, &'a str),
     /// A name, with any bytes as its value.
     Bytes(&'a str, &'a [u8]),
+    /// The position of a message.
+    Position(Position),
     /// A place in a log.
     Place(SeekTo),
 }
@@ -207,7 +174,7 @@ pub fn encode_request(out: &mut Vec<u8>, verb: &str, topic: Option<&str>, words:
             Word::Text(text) | Word::Bytes(text, _) => check_word(text)?,
             Word::Name(name) => check_name(name)?,
             Word::Setting(name, value) => [name, value].into_iter().try_for_each(|text| check_word(text))?,
-            Word::Number(_) | Word::Meta(_) | Word::Place(_) => {}
+            Word::Number(_) | Word::Meta(_) | Word::Position(_) | Word::Place(_) => {}
         }
     }
     begin(out, verb, topic)?;
@@ -226,7 +193,10 @@ pub fn encode_request(out: &mut Vec<u8>, verb: &str, topic: Option<&str>, words:
                 append_word(out, format!("{name}=").as_bytes());
                 percent::encode(out, bytes);
             }
-            Word::Place(SeekTo::Offset(offset)) => append_number(out, *offset),
+            Word::Position(position) | Word::Place(SeekTo::Position(position)) => match position.is_bare() {
+                true => append_number(out, position.offset),
+                false => append_word(out, format!("{}:{}", position.partition, position.offset).as_bytes()),
+            },
             Word::Place(SeekTo::Start) => append_word(out, b"start"),
             Word::Place(SeekTo::End) => append_word(out, b"end"),
             Word::Place(SeekTo::TimeMs(time_ms)) => append_word(out, format!("time={time_ms}").as_bytes()),
@@ -239,64 +209,42 @@ pub fn encode_request(out: &mut Vec<u8>, verb: &str, topic: Option<&str>, words:
 /// Appends the request that publishes a message: `PUB` if the message fits into a line, else `PUBN`.
 ///
 /// # Errors
-/// [`Error::Request`] where the topic's name is empty. Nothing is appended then.
-pub fn encode_publish(
-    out: &mut Vec<u8>,
-    topic: Option<&str>,
-    level: Level,
-    message: &Publication<'_>,
-) -> Result<(), Error> {
-    encode_publish_with_nulls(out, topic, level, message, Nulls::NONE)
-}
-
-/// As [`encode_publish`], for a message with null parts.
-///
-/// # Errors
-/// As [`encode_publish`].
-pub fn encode_publish_with_nulls(
-    out: &mut Vec<u8>,
-    topic: Option<&str>,
-    level: Level,
-    message: &Publication<'_>,
-    nulls: &Nulls,
-) -> Result<(), Error> {
+/// [`Error::Request`] where the topic's name or the id is empty. Nothing is appended then.
+pub fn encode_publish(out: &mut Vec<u8>, topic: &str, level: Level, message: &Publication<'_>) -> Result<(), Error> {
     let value = message.value;
     // The broker would take the space for a separator, and the carriage return for a part of the line end.
     let loses_an_end = value.first() == Some(&b' ') || value.last() == Some(&b'\r');
-    let only_a_value =
-        message.key.is_none() && message.headers.is_empty() && message.id.is_none() && message.sent_ms.is_none();
-    if only_a_value && nulls.is_empty() && !value.is_empty() && !loses_an_end && memchr(b'\n', value).is_none() {
-        begin(out, "PUB", topic)?;
+    let is_only_a_value = !message.has_attributes() && message.id.is_none() && message.priority == 0;
+    if is_only_a_value && !value.is_empty() && !loses_an_end && memchr(b'\n', value).is_none() {
+        begin(out, "PUB", Some(topic))?;
         append_word(out, level.as_str().as_bytes());
         append_word(out, value);
         out.push(b'\n');
         return Ok(());
     }
-    begin(out, "PUBN", topic)?;
+    check_id(message.id)?;
+    begin(out, "PUBN", Some(topic))?;
     append_word(out, level.as_str().as_bytes());
     append_number(out, value.len() as u64);
     append_attributes(out, message);
-    nulls.append(out);
+    append_priority(out, message.priority);
     out.push(b'\n');
     out.extend_from_slice(value);
     out.push(b'\n');
     Ok(())
 }
 
-/// Whether an encoded publish has an id.
-pub(crate) fn has_id(request: &[u8]) -> bool {
-    let head = || &request[..memchr(b'\n', request).unwrap_or(request.len())];
-    // The rest of a `PUB` line is its value.
-    !request.starts_with(b"PUB ") && head().split(|byte| *byte == b' ').any(|word| word.starts_with(b"id="))
-}
-
-/// Appends everything but the value, each part after a space.
+/// Appends everything but the value and the priority, each part after a space.
 fn append_attributes(out: &mut Vec<u8>, message: &Publication<'_>) {
     if let Some(key) = message.key {
         out.extend_from_slice(b" key=");
         percent::encode(out, key);
     }
-    append_id(out, message.id.map(Id::Numbers));
+    append_id(out, message.id);
+    if let Some(text) = message.earlier_id {
+        out.extend_from_slice(b" idText=");
+        percent::encode(out, text.as_bytes());
+    }
     if let Some(sent_ms) = message.sent_ms {
         append_word(out, format!("sent={sent_ms}").as_bytes());
     }
@@ -306,99 +254,48 @@ fn append_attributes(out: &mut Vec<u8>, message: &Publication<'_>) {
         out.push(b'=');
         percent::encode(out, value);
     }
+    append_due(out, message.due);
+    message.nulls.append(out);
 }
 
 /// Appends a message to the body of a batch: its length (four bytes), and its value.
-pub fn append_to_batch(body: &mut Vec<u8>, value: &[u8]) {
+pub(crate) fn append_to_batch(body: &mut Vec<u8>, value: &[u8]) {
     body.extend_from_slice(&(value.len() as u32).to_be_bytes());
     body.extend_from_slice(value);
 }
 
-/// Appends the request that publishes `count` messages as one batch (`PUBB`): the broker stores all of them or none. `body` is
-/// made with [`append_to_batch`]. The id is that of the whole batch.
+/// Appends the request that publishes these messages as one batch (`PUBB`): the broker stores all of them or none. The
+/// id is that of the whole batch, so the messages have none.
 ///
 /// # Errors
-/// [`Error::Request`] where the topic's name can't stand in a request. Nothing is appended then.
+/// [`Error::Request`] where the topic's name or the id is empty, a message has an id, or the priorities differ. Nothing
+/// is appended then.
 pub fn encode_batch(
     out: &mut Vec<u8>,
-    topic: Option<&str>,
-    level: Level,
-    id: Option<(u64, u32)>,
-    count: u32,
-    body: &[u8],
-) -> Result<(), Error> {
-    let head = BatchHead { id: id.map(Id::Numbers), count, priority: 0, has_attributes: false };
-    append_batch(out, topic, level, head, body)
-}
-
-/// Appends the request that publishes these messages as one batch. Their keys, times and headers are stored with them. The id is that of
-/// the whole batch, so the messages have none.
-///
-/// # Errors
-/// [`Error::Request`] where a name can't stand in a request, or a message has an id. Nothing is appended then.
-pub fn encode_publish_batch(
-    out: &mut Vec<u8>,
-    topic: Option<&str>,
-    level: Level,
-    id: Option<(u64, u32)>,
-    messages: &[Publication<'_>],
-) -> Result<(), Error> {
-    encode_publish_batch_with_nulls(out, topic, level, id, messages, &[])
-}
-
-/// As [`encode_publish_batch`]. `nulls` has the null parts of the first messages, in their order.
-///
-/// # Errors
-/// As [`encode_publish_batch`].
-pub fn encode_publish_batch_with_nulls(
-    out: &mut Vec<u8>,
-    topic: Option<&str>,
-    level: Level,
-    id: Option<(u64, u32)>,
-    messages: &[Publication<'_>],
-    nulls: &[Nulls],
-) -> Result<(), Error> {
-    let jobs: Vec<Job<'_>> = messages.iter().copied().map(Job::from).collect();
-    encode_job_batch(out, topic, level, id.map(Id::Numbers), &jobs, nulls)
-}
-
-/// As [`encode_publish_batch_with_nulls`], for jobs. Each has its own time.
-///
-/// # Errors
-/// As [`encode_publish_batch`], and where the id is empty or the priorities differ.
-pub fn encode_job_batch(
-    out: &mut Vec<u8>,
-    topic: Option<&str>,
+    topic: &str,
     level: Level,
     id: Option<Id<'_>>,
-    jobs: &[Job<'_>],
-    nulls: &[Nulls],
+    messages: &[Publication<'_>],
 ) -> Result<(), Error> {
-    let count = u32::try_from(jobs.len()).map_err(|_| Error::Request("a batch can't have so many messages".into()))?;
-    if jobs.iter().any(Job::has_id) {
+    let count =
+        u32::try_from(messages.len()).map_err(|_| Error::Request("a batch can't have so many messages".into()))?;
+    if messages.iter().any(|message| message.id.is_some()) {
         return Err(Error::Request("the messages of a batch have no ids: the batch has one".into()));
     }
-    if id == Some(Id::Text("")) {
-        return Err(Error::Request("an id can't be empty".into()));
-    }
-    let priority = jobs.first().map_or(0, |job| job.priority);
-    if jobs.iter().any(|job| job.priority != priority) {
+    check_id(id)?;
+    let priority = messages.first().map_or(0, |message| message.priority);
+    if messages.iter().any(|message| message.priority != priority) {
         return Err(Error::Request("the jobs of a batch have one priority; use a transaction for several".into()));
     }
-    let has_attributes = nulls.iter().any(|nulls| !nulls.is_empty())
-        || jobs.iter().any(|Job { message, due, .. }| {
-            message.key.is_some() || message.sent_ms.is_some() || !message.headers.is_empty() || *due != Due::Now
-        });
+    let has_attributes = messages.iter().any(Publication::has_attributes);
     let (mut body, mut attributes) = (Vec::new(), Vec::new());
-    for (index, job) in jobs.iter().enumerate() {
+    for message in messages {
         if has_attributes {
             attributes.clear();
-            append_attributes(&mut attributes, &job.message);
-            append_due(&mut attributes, job.due);
-            nulls.get(index).unwrap_or(Nulls::NONE).append(&mut attributes);
+            append_attributes(&mut attributes, message);
             append_to_batch(&mut body, &attributes);
         }
-        append_to_batch(&mut body, job.message.value);
+        append_to_batch(&mut body, message.value);
     }
     append_batch(out, topic, level, BatchHead { id, count, priority, has_attributes }, &body)
 }
@@ -413,12 +310,12 @@ pub(crate) struct BatchHead<'a> {
 
 pub(crate) fn append_batch(
     out: &mut Vec<u8>,
-    topic: Option<&str>,
+    topic: &str,
     level: Level,
     BatchHead { id, count, priority, has_attributes }: BatchHead<'_>,
     body: &[u8],
 ) -> Result<(), Error> {
-    begin(out, "PUBB", topic)?;
+    begin(out, "PUBB", Some(topic))?;
     append_word(out, level.as_str().as_bytes());
     append_number(out, u64::from(count));
     append_number(out, body.len() as u64);
@@ -465,6 +362,10 @@ fn append_id(out: &mut Vec<u8>, id: Option<Id<'_>>) {
             }
         }
     }
+}
+
+fn check_id(id: Option<Id<'_>>) -> Result<(), Error> {
+    if id == Some(Id::Text("")) { Err(Error::Request("an id can't be empty".into())) } else { Ok(()) }
 }
 
 fn check_word(text: &str) -> Result<(), Error> {

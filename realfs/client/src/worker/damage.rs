@@ -26,7 +26,7 @@ impl Default for DamageWatch {
 
 impl DamageWatch {
     /// Asks the broker, if a check is due. Ignores errors: the next reservation meets them again.
-    pub fn poll(&self, client: &mut Client, topic: Option<&str>, queue: &str) -> Option<Notice> {
+    pub fn poll(&self, client: &mut Client, topic: &str, queue: &str) -> Option<Notice> {
         let mut next_check = self.next_check.try_lock().ok()?;
         if Instant::now() < *next_check {
             return None;

@@ -10,7 +10,6 @@ use super::stopper::StopOnDrop;
 use crate::client::Client;
 use crate::error::{Code, Error};
 use crate::place::SeekTo;
-use crate::session::DEFAULT_TOPIC;
 use crate::transaction::Transaction;
 use crate::wire::Message;
 use std::ops::ControlFlow;
@@ -45,8 +44,6 @@ pub(super) struct HandlerPolicy<'a, H> {
 
 impl<'a, H> HandlerPolicy<'a, H> {
     pub(super) fn new(client: &mut Client, plan: &'a Plan, handler: &'a H) -> Result<Self, Error> {
-        client.enable_partitions();
-        client.enable_job_details();
         let settings = match Settings::read(client, plan) {
             // Only now. Later it would undo a deletion, and run all jobs of the topic again.
             Err(error) if error.is(Code::NoGroup) && plan.creates_queue => {
@@ -71,7 +68,7 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
     const ENDS_WITH_LEASE: bool = false;
 
     fn reservation(&mut self, client: &mut Client) -> Result<Option<Reservation>, Error> {
-        if let Some(notice) = self.plan.damage.poll(client, self.plan.topic.as_deref(), &self.plan.queue) {
+        if let Some(notice) = self.plan.damage.poll(client, &self.plan.topic, &self.plan.queue) {
             (self.plan.report)(&notice);
         }
         if self.settings.read.elapsed() >= SETTINGS_LAST {
@@ -121,7 +118,7 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
 
     fn give_back(&mut self, _client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
         let kind = if self.has_rejected { GiveBackKind::Reject } else { GiveBackKind::Abort };
-        Ok(GiveBack { delay_ms: self.settings.delay_ms(deliveries), with_reason: true, kind })
+        Ok(GiveBack { delay_ms: self.settings.delay_ms(deliveries), kind })
     }
 
     fn repeats(&mut self, error: &Error, failures: u32) -> bool {
@@ -143,7 +140,7 @@ struct Settings {
 
 impl Settings {
     fn read(client: &mut Client, plan: &Plan) -> Result<Settings, Error> {
-        let all = match client.configure(plan.topic.as_deref(), &plan.queue, &[]) {
+        let all = match client.configure(&plan.topic, &plan.queue, &[]) {
             Err(error) if is_damage(&error) => settings_of_a_healthy_partition(client, plan)?.ok_or(error)?,
             all => all?,
         };
@@ -171,13 +168,13 @@ pub(super) fn report_partial_queue(client: &mut Client, plan: &Plan) {
 }
 
 fn partitions_without_queue(client: &mut Client, plan: &Plan) -> Result<usize, Error> {
-    let topic = plan.topic.as_deref().unwrap_or(DEFAULT_TOPIC);
-    let partitions = if client.has_partitions()? { client.partition_list(topic)?.len() } else { 1 };
+    let topic = &plan.topic;
+    let partitions = client.partitions(topic)?.len();
     if partitions == 1 {
         return Ok(0);
     }
     // The queue exists, so this changes nothing.
-    let with_queue = client.open_all(Some(topic), &plan.queue, SeekTo::Start)?;
+    let with_queue = client.open(topic, &plan.queue, SeekTo::Start)?;
     Ok(partitions.saturating_sub(with_queue.len()))
 }
 
@@ -188,13 +185,13 @@ fn spares_a_partition(client: &mut Client, plan: &Plan, error: &Error) -> bool {
 
 /// `None`: the topic is gone, has only one partition, or none of them serves the queue. Every error is temporary.
 fn settings_of_a_healthy_partition(client: &mut Client, plan: &Plan) -> Result<Option<Vec<(String, String)>>, Error> {
-    let names = match client.partitions(plan.topic.as_deref().unwrap_or(DEFAULT_TOPIC)) {
-        Ok(names) if names.len() > 1 => names,
+    let partitions = match client.partitions(&plan.topic) {
+        Ok(partitions) if partitions.len() > 1 => partitions,
         Err(error) if is_temporary(&error) => return Err(error),
         _ => return Ok(None),
     };
-    for name in names {
-        match client.configure(Some(&name), &plan.queue, &[]) {
+    for partition in partitions {
+        match client.configure(&partition.name, &plan.queue, &[]) {
             Err(error) if !is_temporary(&error) => {}
             all => return all.map(Some),
         }
@@ -209,17 +206,17 @@ fn is_damage(error: &Error) -> bool {
 
 fn create_queue(client: &mut Client, plan: &Plan) -> Result<(), Error> {
     let Plan { topic, queue, report, .. } = plan;
-    if !client.create_queue(topic.as_deref(), queue, SeekTo::Start, &[])? {
+    if !client.create_queue(topic, queue, SeekTo::Start, &[])? {
         return Ok(());
     }
-    let mut others: Vec<String> = client.queues(topic.as_deref())?.into_iter().map(|it| it.group).collect();
+    let mut others: Vec<String> = client.queues(topic)?.into_iter().map(|it| it.group).collect();
     // Each partition lists its queues.
     others.sort();
     others.dedup();
     // By number, because the list shortens a long name.
     if others.len() > 1 {
         others.retain(|other| other != queue);
-        let status = client.status(topic.as_deref())?;
+        let status = client.status(topic)?;
         report(&Notice::QueueCreated {
             queue: queue.clone(),
             jobs: status.durable.saturating_sub(status.start),

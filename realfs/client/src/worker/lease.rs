@@ -8,7 +8,7 @@ use crate::client::Client;
 use crate::error::{Code, Error};
 use crate::history::Fingerprint;
 use crate::level::Level;
-use crate::session::DEFAULT_TOPIC;
+use crate::position::Position;
 use crate::transaction::Transaction;
 use crate::transport::now;
 use crate::wire::{Batch, Delivered, Word};
@@ -26,8 +26,7 @@ pub(super) struct Origin {
 }
 
 impl Origin {
-    pub(super) fn of(batch: &Batch<'_>, topic: Option<&str>) -> Origin {
-        let topic = topic.unwrap_or(DEFAULT_TOPIC);
+    pub(super) fn of(batch: &Batch<'_>, topic: &str) -> Origin {
         let log = batch.log().unwrap_or(topic);
         Origin { log: log.to_owned(), partition: (log != topic).then(|| batch.partition()) }
     }
@@ -49,6 +48,7 @@ pub(super) struct Lease<'a> {
     origin: Origin,
     queue: &'a str,
     presence: &'a Presence,
+    position: Position,
     job: Fingerprint,
     lease_ms: u64,
     /// The number of the last connection whose broker is known to have the job.
@@ -59,9 +59,16 @@ pub(super) struct Lease<'a> {
 
 impl<'a> Lease<'a> {
     /// For a job that the client has just reserved.
-    pub(super) fn new(client: &Client, origin: Origin, plan: &'a Plan, job: Fingerprint, lease_ms: u64) -> Lease<'a> {
+    pub(super) fn new(
+        client: &Client,
+        origin: Origin,
+        plan: &'a Plan,
+        position: Position,
+        job: Fingerprint,
+        lease_ms: u64,
+    ) -> Lease<'a> {
         let (queue, presence, connection) = (plan.queue.as_str(), &*plan.presence, client.0.connections);
-        Lease { origin, queue, presence, job, lease_ms, connection, extended: Instant::now() }
+        Lease { origin, queue, presence, position, job, lease_ms, connection, extended: Instant::now() }
     }
 
     pub(super) fn origin(&self) -> &Origin {
@@ -84,51 +91,48 @@ impl<'a> Lease<'a> {
 
     /// Asks the broker to keep this job from the worker for so long, because one of its slots runs it without a lease.
     pub(super) fn tell_busy(&mut self, client: &mut Client, for_ms: u64, fills_worker: bool) -> Result<(), Error> {
-        let mut words = vec![Word::Name(self.queue), Word::Number(self.job.offset), Word::Number(for_ms)];
+        let mut words = vec![Word::Name(self.queue), Word::Position(self.position), Word::Number(for_ms)];
         words.extend(fills_worker.then_some(Word::Text("ALL")));
-        self.send(client, |client, log| now(client.0.ask("BUSY", log, &words, "OK", |_| Some(()))))
+        self.send(client, |client, log| now(client.0.ask("BUSY", Some(log), &words, "OK", |_| Some(()))))
     }
 
     pub(super) fn extend(&mut self, client: &mut Client) -> Result<(), Error> {
-        let (queue, offset, lease_ms) = (self.queue, self.job.offset, self.lease_ms);
+        let (queue, position, lease_ms) = (self.queue, self.position, self.lease_ms);
         let sent = Instant::now();
-        self.send(client, |client, log| client.extend(log, queue, offset, lease_ms))?;
+        self.send(client, |client, log| client.extend(log, queue, position, lease_ms))?;
         self.extended = sent;
         Ok(())
     }
 
-    pub(super) fn fail(&mut self, client: &mut Client, delay_ms: u64, reason: Option<&str>) -> Result<(), Error> {
-        let (queue, offset) = (self.queue, self.job.offset);
-        self.send(client, |client, log| match reason {
-            Some(reason) => client.fail(log, queue, offset, delay_ms, reason),
-            None => client.abort(log, queue, offset, delay_ms),
-        })
+    pub(super) fn abort(&mut self, client: &mut Client, delay_ms: u64, reason: &str) -> Result<(), Error> {
+        let (queue, position) = (self.queue, self.position);
+        self.send(client, |client, log| client.abort(log, queue, position, delay_ms, reason))
     }
 
     pub(super) fn release(&mut self, client: &mut Client, delay_ms: u64) -> Result<(), Error> {
-        let words = [Word::Name(self.queue), Word::Number(self.job.offset), Word::Number(delay_ms)];
-        self.send(client, |client, log| now(client.0.ask("RELEASE", log, &words, "ABORTED ", |_| Some(()))))
+        let words = [Word::Name(self.queue), Word::Position(self.position), Word::Number(delay_ms)];
+        self.send(client, |client, log| now(client.0.ask("RELEASE", Some(log), &words, "ABORTED ", |_| Some(()))))
     }
 
     pub(super) fn reject(&mut self, client: &mut Client, reason: &str) -> Result<(), Error> {
-        let (queue, offset) = (self.queue, self.job.offset);
-        self.send(client, |client, log| client.reject(log, queue, offset, reason))
+        let (queue, position) = (self.queue, self.position);
+        self.send(client, |client, log| client.reject(log, queue, position, reason))
     }
 
     /// Confirms the job and publishes its results, or does neither. It is safe to repeat, because the broker refuses a
     /// transaction that confirms a finished job.
     pub(super) fn confirm(&mut self, client: &mut Client, results: &Transaction) -> Result<(), Error> {
-        let (queue, offset) = (self.queue, self.job.offset);
+        let (queue, position) = (self.queue, self.position);
         self.send(client, |client, log| {
             if results.parts() > 0 {
                 let mut transaction = results.clone();
-                let request = transaction.confirm(log, queue, &[offset]).encode(Level::Default)?;
+                let request = transaction.confirm(log, queue, &[position]).encode(Level::Default)?;
                 // Of a duplicate no part is done. Its id may be known from another job, so this one is still open.
                 if !now(client.0.try_commit(Level::Default, &transaction, &request))?.duplicate {
                     return Ok(());
                 }
             }
-            client.confirm(log, queue, &[offset])
+            client.confirm(log, queue, &[position], Level::Default).map(drop)
         })
     }
 
@@ -136,22 +140,11 @@ impl<'a> Lease<'a> {
     fn send(
         &mut self,
         client: &mut Client,
-        request: impl Fn(&mut Client, Option<&str>) -> Result<(), Error>,
+        request: impl Fn(&mut Client, &str) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        loop {
-            let refusal = match self.check_job(client).and_then(|()| request(client, Some(&self.origin.log))) {
-                Err(error) if error.is(Code::BadName) => error,
-                result => {
-                    self.presence.note(client, result.as_ref().err());
-                    return result;
-                }
-            };
-            // If the topic has grown under the job, its only log has become its first partition.
-            match client.partitions(&self.origin.log)?.into_iter().next() {
-                Some(first) if first != self.origin.log => self.origin.log = first,
-                _ => return Err(refusal),
-            }
-        }
+        let result = self.check_job(client).and_then(|()| request(client, &self.origin.log));
+        self.presence.note(client, result.as_ref().err());
+        result
     }
 
     /// On a new connection, makes sure that the offset still names the job. Otherwise:
@@ -166,7 +159,7 @@ impl<'a> Lease<'a> {
         if is_same_connection || client.0.options.consumer.is_none() {
             return Ok(());
         }
-        let read = now(client.0.read_unchecked(Some(&self.origin.log), self.job.offset, 1, None, true));
+        let read = now(client.0.read_unchecked(&self.origin.log, self.position, 1, 0, true));
         match read.map(|batch| batch.iter().next()) {
             Ok(Some(Delivered::Message(message))) if Fingerprint::of(&message) == self.job => {}
             Err(error) if !error.is(Code::OutOfRange) => return Err(error),

@@ -8,7 +8,7 @@ use super::stopper::Stopper;
 use std::sync::Arc;
 
 pub(super) struct Plan {
-    pub(super) topic: Option<String>,
+    pub(super) topic: String,
     pub(super) queue: String,
     /// `None`: that of the queue.
     pub(super) lease_ms: Option<u64>,

@@ -99,8 +99,6 @@ pub enum NoJob<E> {
 pub struct GiveBack {
     /// With 0 the queue decides.
     pub delay_ms: u64,
-    /// A broker without settings of queues refuses a reason.
-    pub with_reason: bool,
     /// The request.
     pub kind: GiveBackKind,
 }
@@ -112,7 +110,7 @@ pub enum GiveBackKind {
     Abort,
     /// The job becomes a dead letter at once.
     Reject,
-    /// The delivery does not count, unless the broker is too old for that.
+    /// The delivery does not count.
     Release,
 }
 

@@ -47,16 +47,13 @@ pub(super) struct Slot<'a, P> {
     pub(super) client: Client,
     pub(super) plan: &'a Plan,
     pub(super) policy: P,
-    /// As far as the slot knows, the broker can withhold a job from its worker.
-    pub(super) knows_busy: bool,
 }
 
 struct Reserved<'a, J> {
     job: J,
     deliveries: u64,
     lease: Lease<'a>,
-    /// `None`: the job runs a second time, because the broker is too old to withhold it.
-    run: Option<Run<'a>>,
+    run: Run<'a>,
     /// When the timeout of the queue ends it.
     deadline: Option<Instant>,
 }
@@ -95,9 +92,9 @@ impl<'a, P: Policy> Slot<'a, P> {
 
     fn reserve(&mut self, reservation: Reservation) -> Result<Reserved<'a, P::Job>, NoJob<P::Error>> {
         let Plan { topic, queue, runs, report, .. } = self.plan;
-        let batch = self.client.reserve(topic.as_deref(), queue, 1, reservation.wait_ms, reservation.lease_ms, true);
+        let batch = self.client.reserve(topic, queue, 1, reservation.wait_ms, reservation.lease_ms, true);
         let batch = batch.map_err(|error| NoJob::Error(error.into()))?;
-        let origin = Origin::of(&batch, topic.as_deref());
+        let origin = Origin::of(&batch, topic);
         let mut reserved = None;
         for delivered in batch.iter() {
             match delivered {
@@ -108,20 +105,17 @@ impl<'a, P: Policy> Slot<'a, P> {
         let message = reserved.ok_or(if batch.is_empty() { NoJob::Idle } else { NoJob::Gap })?;
         let (deliveries, fingerprint) = (message.deliveries().unwrap_or(1), Fingerprint::of(&message));
         let run = runs.begin((message.partition, fingerprint));
-        let job = (run.is_some() || !self.knows_busy).then(|| self.policy.accept(origin.log(), &message));
-        let mut lease = Lease::new(&self.client, origin, self.plan, fingerprint, reservation.lease_ms);
-        let Some(job) = job else { return Err(self.pass_over(&mut lease)) };
+        let position = message.position();
+        let accepted = run.map(|run| (run, self.policy.accept(origin.log(), &message)));
+        let mut lease = Lease::new(&self.client, origin, self.plan, position, fingerprint, reservation.lease_ms);
+        let Some((run, job)) = accepted else { return Err(self.pass_over(&mut lease)) };
         let deadline = reservation.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         Ok(Reserved { job, deliveries, lease, run, deadline })
     }
 
     /// Gives back a job that another slot still runs. A broker that has restarted may not know of that.
     fn pass_over(&mut self, lease: &mut Lease<'_>) -> NoJob<P::Error> {
-        let mut told = lease.tell_busy(&mut self.client, BUSY_MS, false);
-        if told.as_ref().is_err_and(|error| error.is(Code::BadRequest)) {
-            self.knows_busy = false;
-            told = lease.fail(&mut self.client, 0, None);
-        }
+        let told = lease.tell_busy(&mut self.client, BUSY_MS, false);
         told.map_or_else(|error| NoJob::Error(error.into()), |()| NoJob::Gap)
     }
 
@@ -217,17 +211,17 @@ impl<'a, P: Policy> Slot<'a, P> {
     }
 
     fn give_back(&mut self, lease: &mut Lease<'_>, deliveries: u64, reason: &str) -> Result<Settled, Error> {
-        let GiveBack { delay_ms, with_reason, kind } = self.policy.give_back(&mut self.client, deliveries)?;
+        let GiveBack { delay_ms, kind } = self.policy.give_back(&mut self.client, deliveries)?;
         if kind == GiveBackKind::Release {
             match self.settle(lease, |lease, client| lease.release(client, delay_ms)) {
-                // The broker is too old, or allows no such delay.
+                // The broker allows no such delay.
                 Err(error) if error.is(Code::BadRequest) => {}
                 released => return released.map(|()| Settled::Released),
             }
         }
         if kind == GiveBackKind::Reject {
             match self.settle(lease, |lease, client| lease.reject(client, reason)) {
-                // The broker is too old, or the job is a dead letter already.
+                // The job is a dead letter already.
                 Err(error) if error.is(Code::BadRequest) => {
                     (self.plan.report)(&Notice::Failed {
                         offset: lease.offset(),
@@ -237,7 +231,7 @@ impl<'a, P: Policy> Slot<'a, P> {
                 rejected => return rejected.map(|()| Settled::Rejected),
             }
         }
-        self.settle(lease, |lease, client| lease.fail(client, delay_ms, with_reason.then_some(reason)))?;
+        self.settle(lease, |lease, client| lease.abort(client, delay_ms, reason))?;
         Ok(Settled::GivenBack)
     }
 

@@ -11,6 +11,7 @@ use super::interrupt::Interrupt;
 use super::load::{self, Load, histogram};
 use super::report::{micros, rounded};
 use super::speech::Protocol;
+use crate::single_log;
 use hdrhistogram::Histogram;
 use plimsoll_client::{Client, Delivered, Error, Level, Options, Publication, TopicStatus};
 use serde_json::json;
@@ -109,8 +110,8 @@ pub(super) fn run(beside: &BackgroundTask, args: &Args, interrupt: &Interrupt) -
         let mut client = broker.client()?;
         for n in 0..beside.topics {
             let topic = format!("topic-{n}");
-            client.create(&topic)?;
-            client.store(Some(&topic), Level::Written, &Publication::new(b"a message"))?;
+            client.create(&topic, &[])?;
+            client.publish(&topic, Level::Written, &Publication::new(b"a message"))?;
         }
         cases.push(Case { name, broker, messages: 0, seconds: 0.0, latency: histogram(), count: 0 });
     }
@@ -173,7 +174,7 @@ impl Case {
     ) -> Result<(), Failure> {
         let topic = self.broker.topic();
         let mut client = self.broker.client()?;
-        let before = client.status(Some(topic))?;
+        let before = client.status(topic)?;
         let (address, over) = (&self.broker.address, AtomicBool::new(false));
         let page = self.broker.page.as_deref();
         let (slice, made) = thread::scope(|scope| {
@@ -191,7 +192,7 @@ impl Case {
             let scrapes = scrapes.map_or(Ok(0), |scrapes| scrapes.join().expect("it does not panic"))?;
             Ok::<_, Failure>((slice?, backups + scrapes))
         })?;
-        let after = client.status(Some(topic))?;
+        let after = client.status(topic)?;
         self.messages += slice.messages;
         self.seconds += slice.elapsed.as_secs_f64();
         self.latency.add(slice.latency).expect("all histograms have the same bounds");
@@ -245,7 +246,7 @@ fn consume(address: &str, topic: &str, over: &AtomicBool) -> Result<(), Error> {
     let mut kept = Vec::new();
     loop {
         let is_over = over.load(Ordering::Acquire);
-        let batch = client.reserve(Some(topic), QUEUE, AT_ONCE, if is_over { 0 } else { 50 }, LEASE_MS, false)?;
+        let batch = client.reserve(topic, QUEUE, AT_ONCE, if is_over { 0 } else { 50 }, LEASE_MS, false)?;
         let offsets = batch.iter().filter_map(|delivered| match delivered {
             Delivered::Message(message) => Some(message.offset),
             Delivered::Gap { .. } => None,
@@ -255,9 +256,10 @@ fn consume(address: &str, topic: &str, over: &AtomicBool) -> Result<(), Error> {
             break;
         }
         if !now.is_empty() {
-            client.confirm(Some(topic), QUEUE, &now)?;
+            client.confirm(topic, QUEUE, &single_log::positions(&now), Level::Default)?;
         }
         kept.extend(later);
     }
-    kept.chunks(AT_ONCE as usize).try_for_each(|offsets| client.confirm(Some(topic), QUEUE, offsets))
+    kept.chunks(AT_ONCE as usize)
+        .try_for_each(|offsets| client.confirm(topic, QUEUE, &single_log::positions(offsets), Level::Default).map(drop))
 }

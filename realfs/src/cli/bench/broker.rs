@@ -49,8 +49,8 @@ impl Broker {
             let broker =
                 Broker { address: address.to_owned(), page: None, variant, options: options.clone(), child: None };
             let mut client = broker.client()?;
-            match client.status(Some(FOREIGN_TOPIC)) {
-                Err(error) if error.is(Code::NoTopic) => client.create(FOREIGN_TOPIC)?,
+            match client.status(FOREIGN_TOPIC) {
+                Err(error) if error.is(Code::NoTopic) => client.create(FOREIGN_TOPIC, &[])?,
                 status => drop(status?),
             }
             return Ok(broker);
@@ -117,7 +117,7 @@ impl Broker {
 
     /// A new connection.
     pub(crate) fn client(&self) -> Result<Client, Failure> {
-        Ok(Client::connect(&self.address, self.options.clone())?.with_causes())
+        Ok(Client::connect(&self.address, self.options.clone())?)
     }
 
     /// A new connection that doesn't block.

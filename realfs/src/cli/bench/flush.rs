@@ -9,8 +9,9 @@ use super::case::Variant;
 use super::interrupt::Interrupt;
 use super::load::{Limit, histogram};
 use super::report::{median, micros, rounded};
+use crate::single_log;
 use hdrhistogram::Histogram;
-use plimsoll_client::{Client, Delivered, Level, Outcome, Publication, SeekTo};
+use plimsoll_client::{Client, Delivered, Level, Publication};
 use serde_json::json;
 use std::io::Write;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -91,7 +92,7 @@ impl Case {
     fn round(&mut self, limit: Limit, interrupt: &Interrupt) -> Result<(), Failure> {
         let topic = self.broker.topic();
         let mut client = self.broker.client()?;
-        let before = client.status(Some(topic))?;
+        let before = client.status(topic)?;
         // Where the round ends. It is set when the producer has stopped.
         let end = AtomicU64::new(u64::MAX);
         let begun = Instant::now();
@@ -107,7 +108,7 @@ impl Case {
         });
         let (messages, elapsed) = published?;
         self.seen.add(seen?).expect("all histograms have the same bounds");
-        let after = client.status(Some(topic))?;
+        let after = client.status(topic)?;
         self.messages += messages;
         self.rates.push(messages as f64 / elapsed.as_secs_f64());
         let forced_ms = after.force_total_ms - before.force_total_ms;
@@ -144,13 +145,11 @@ fn publish(
         let sent_ns = begun.elapsed().as_nanos() as u64;
         value[..8].copy_from_slice(&sent_ns.to_be_bytes());
         for _ in 0..BATCH {
-            client.publish_nowait(Some(topic), level, &Publication::new(&value))?;
+            client.publish_nowait(topic, level, &Publication::new(&value))?;
         }
         while let Some(outcome) = client.recv_reply() {
-            match outcome {
-                Outcome::Stored { level: reached, .. } if reached >= level => messages += 1,
-                outcome => return Err(Failure::Bench(format!("a message was not stored as asked: {outcome:?}"))),
-            }
+            outcome?;
+            messages += 1;
         }
     }
     Ok((messages, begun.elapsed()))
@@ -169,10 +168,10 @@ fn consume(
     let (mut next, mut seen, mut last) = (base, histogram(), Instant::now());
     // The group acknowledges nothing, because that would cause forces which are not to be measured.
     let group = format!("bench-{base}");
-    client.seek(Some(topic), &group, SeekTo::Offset(base))?;
+    client.seek(topic, &group, single_log::at_offset(base))?;
     while next < end.load(Ordering::Relaxed) {
         interrupt.check()?;
-        let batch = client.fetch(Some(topic), &group, FETCH_MESSAGES, FETCH_WAIT_MS, false)?;
+        let batch = client.fetch(topic, &group, FETCH_MESSAGES, FETCH_WAIT_MS, false)?;
         let now_ns = begun.elapsed().as_nanos() as u64;
         for delivered in batch.iter() {
             let Delivered::Message(message) = delivered else { continue };

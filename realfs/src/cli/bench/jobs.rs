@@ -6,8 +6,8 @@ use super::socket::{Socket, io_failure, not_silent, sleep};
 use super::speech::Protocol;
 use hdrhistogram::Histogram;
 use mio::{Events, Poll};
-use plimsoll_client::wire::encode_job;
-use plimsoll_client::{Client, Job, Level, Outcome, Publication};
+use plimsoll_client::wire::encode_publish;
+use plimsoll_client::{Client, Level, Publication};
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
@@ -38,12 +38,10 @@ pub(super) fn publish_keyed(
         for number in first..messages.min(first + KEYED_IN_FLIGHT) {
             let key = key_of(number as usize).to_string();
             let message = Publication { key: Some(key.as_bytes()), ..Publication::new(&value) };
-            client.publish_nowait(Some(topic), Level::Written, &message)?;
+            client.publish_nowait(topic, Level::Written, &message)?;
         }
         while let Some(outcome) = client.recv_reply() {
-            if !matches!(outcome, Outcome::Stored { .. }) {
-                return Err(Failure::Bench(format!("a message with a key was not stored: {outcome:?}")));
-            }
+            outcome?;
         }
     }
     Ok(())
@@ -71,8 +69,8 @@ pub(super) fn publish_delayed(
     let mut delays = DELAYS.into_iter().cycle().take(messages);
     let mut publish = |socket: &mut Socket| {
         let delay = delays.next()?;
-        let job = Job::new(&value).after(delay);
-        encode_job(&mut socket.outbox, Some(topic), Level::Durable, &job).expect("the name is valid");
+        let job = Publication::new(&value).after(delay);
+        encode_publish(&mut socket.outbox, topic, Level::Durable, &job).expect("the name is valid");
         Some(Instant::now() + delay)
     };
     let mut poll = Poll::new().map_err(io_failure)?;

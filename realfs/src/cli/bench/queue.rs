@@ -89,8 +89,8 @@ pub(super) fn run(args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
 
 fn create(client: &mut Client, topic: &str, row: QueueRow) -> Result<(), Failure> {
     match row {
-        QueueRow::Priorities => client.create_with(topic, &[("priorities", PRIORITIES.to_string())])?,
-        _ => client.create(topic)?,
+        QueueRow::Priorities => client.create(topic, &[("priorities", &PRIORITIES.to_string())])?,
+        _ => client.create(topic, &[])?,
     };
     let settings: &[(&str, &str)] = match row {
         QueueRow::Keys => &[("order", "key")],
@@ -98,7 +98,7 @@ fn create(client: &mut Client, topic: &str, row: QueueRow) -> Result<(), Failure
         _ => &[],
     };
     for log in logs(topic, row) {
-        client.create_queue(Some(&log), QUEUE, SeekTo::Start, settings)?;
+        client.create_queue(&log, QUEUE, SeekTo::Start, settings)?;
     }
     Ok(())
 }
@@ -159,7 +159,7 @@ fn print(cases: &[Case], out: &mut impl Write) -> Result<(), Failure> {
 fn queues(client: &mut Client, logs: &[String]) -> Result<Vec<QueueStatus>, Failure> {
     let mut all = Vec::new();
     for log in logs {
-        let queue = client.queues(Some(log))?.into_iter().next();
+        let queue = client.queues(log)?.into_iter().next();
         all.push(queue.ok_or_else(|| Failure::Bench(format!("{log} has no queue")))?);
     }
     Ok(all)
@@ -178,7 +178,7 @@ impl Case {
         let (topic, in_flight) = (self.topic.as_str(), self.in_flight);
         let logs = logs(topic, self.row);
         let (partitions, each) = (logs.len() as u32, messages.div_ceil(logs.len() as u64));
-        let base = client.status(Some(&logs[0]))?.next;
+        let base = client.status(&logs[0])?.next;
         let (end, messages) = (base + each, each * u64::from(partitions));
         let sockets = |count| (0..count).map(|_| broker.socket()).collect::<Result<Vec<_>, _>>();
         let before = queues(client, &logs)?;
@@ -231,7 +231,7 @@ impl Case {
             let load = Load { producers: 4, in_flight: 256, size, level: Level::Written, protocol: Protocol::Line };
             load::run(|| broker.socket(), log, &load, Limit::Messages(messages), offsets.start, interrupt)?;
         }
-        while client.status(Some(log))?.durable < offsets.end {
+        while client.status(log)?.durable < offsets.end {
             interrupt.check()?;
             thread::sleep(Duration::from_millis(1));
         }

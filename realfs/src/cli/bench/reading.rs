@@ -6,7 +6,10 @@ use super::interrupt::Interrupt;
 use super::load::{self, Limit, Load};
 use super::report::ReadCase;
 use super::speech::Protocol;
-use plimsoll_client::{Client, Delivered, Level, Outcome, Publication, SeekTo};
+use crate::single_log;
+use plimsoll_client::{Client, Delivered, Level, Position, Publication, RawFrames};
+use plimsoll_core::format::frame::{self, Decoded, Salt};
+use plimsoll_core::format::message::Message;
 use rustix::fs::sendfile;
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -65,7 +68,7 @@ pub(super) fn verify(
     let mut next = base;
     while next < end {
         interrupt.check()?;
-        let batch = client.read(Some(topic), next, READ_MESSAGES.min(end - next), false)?;
+        let batch = client.read(topic, Position::bare(next), READ_MESSAGES.min(end - next), 0, false)?;
         let before = next;
         for delivered in batch.iter() {
             match delivered {
@@ -83,12 +86,25 @@ pub(super) fn verify(
     Ok(Some(found) == expected)
 }
 
+/// Each message with its offset, checked with the broker's own code.
+fn decode<'a>(raw: &RawFrames<'a>) -> Result<Vec<(u64, Message<'a>)>, Failure> {
+    let (mut messages, mut next, mut rest) = (Vec::new(), raw.first, raw.bytes);
+    while !rest.is_empty() {
+        match frame::decode(rest, Salt(raw.salt)) {
+            Decoded::Frame(frame) if frame.offset == next => {
+                messages.extend(frame.messages().into_iter().flatten());
+                (next, rest) = (next + frame.count, &rest[frame.size()..]);
+            }
+            _ => return Err(Failure::Bench(format!("READRAW returned a wrong frame at offset {next}"))),
+        }
+    }
+    Ok(messages)
+}
+
 /// Publishes one more message with level DURABLE. After that all earlier messages are durable too, and can be read.
 fn barrier(client: &mut Client, topic: &str) -> Result<(), Failure> {
-    match client.publish(Some(topic), Level::Durable, &Publication::new(b"end of a round"))? {
-        Outcome::Stored { .. } => Ok(()),
-        outcome => Err(Failure::Bench(format!("the last message of a round was not stored: {outcome:?}"))),
-    }
+    client.publish(topic, Level::Durable, &Publication::new(b"end of a round"))?;
+    Ok(())
 }
 
 /// A log that was filled for reading, and what it must contain.
@@ -117,7 +133,7 @@ impl Reading {
     ) -> Result<Reading, Failure> {
         let mut client = broker.client()?;
         let topic = broker.topic();
-        let base = client.status(Some(topic))?.next;
+        let base = client.status(topic)?.next;
         let load = Load { producers: 4, in_flight: 256, size: 128, level: Level::Written, protocol: Protocol::Line };
         let slice = load::run(|| broker.socket(), topic, &load, Limit::Messages(messages), base, interrupt)?;
         barrier(&mut client, topic)?;
@@ -145,13 +161,12 @@ impl Reading {
         let mut next = self.base;
         loop {
             interrupt.check()?;
-            let raw = self.client.read_raw_all(Some(self.topic), next, RAW_BYTES)?;
+            let raw = self.client.read_raw(self.topic, next, RAW_BYTES)?;
             if raw.bytes.is_empty() {
                 return Ok(());
             }
             self.raw_requests.push(next);
-            for message in raw.messages() {
-                let (offset, message) = message?;
+            for (offset, message) in decode(&raw)? {
                 // The log also has other messages, before and after those of this measurement.
                 let index = offset.checked_sub(self.base).and_then(|index| usize::try_from(index).ok());
                 if let Some(expected) = index.and_then(|index| acknowledged.get(index))
@@ -174,13 +189,13 @@ impl Reading {
         let mut found = Chain::default();
         let mut bytes = 0;
         let mut next = self.base;
-        self.client.seek(Some(self.topic), &group, SeekTo::Offset(self.base))?;
+        self.client.seek(self.topic, &group, single_log::at_offset(self.base))?;
         let begun = Instant::now();
         while next < self.end {
             interrupt.check()?;
             let asked = Instant::now();
             let max = FETCH_MESSAGES.min(self.end - next);
-            let batch = self.client.fetch(Some(self.topic), &group, max, 0, false)?;
+            let batch = self.client.fetch(self.topic, &group, max, 0, false)?;
             case.latency.saturating_record(asked.elapsed().as_nanos() as u64);
             let before = next;
             for delivered in batch.iter() {
@@ -196,7 +211,7 @@ impl Reading {
         }
         case.add(found.messages, bytes, begun.elapsed(), found == self.chain, None);
         if next > self.base {
-            self.client.ack(Some(self.topic), &group, next - 1)?;
+            self.client.ack(self.topic, &group, Position::bare(next - 1), Level::Default)?;
         }
         Ok(())
     }
@@ -213,7 +228,7 @@ impl Reading {
             for &offset in &self.raw_requests {
                 interrupt.check()?;
                 let asked = Instant::now();
-                bytes += self.client.read_raw_all(Some(self.topic), offset, RAW_BYTES)?.bytes.len() as u64;
+                bytes += self.client.read_raw(self.topic, offset, RAW_BYTES)?.bytes.len() as u64;
                 case.latency.saturating_record(asked.elapsed().as_nanos() as u64);
             }
             case.add(self.raw_messages, bytes, begun.elapsed(), bytes == self.raw_bytes, Some(raw_rate));

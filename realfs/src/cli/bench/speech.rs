@@ -18,7 +18,7 @@ impl Protocol {
     pub(super) fn publish(self, out: &mut Vec<u8>, topic: &str, level: Level, value: &[u8]) {
         match self {
             Protocol::Line => {
-                encode_publish(out, Some(topic), level, &Publication::new(value)).expect("it has no headers");
+                encode_publish(out, topic, level, &Publication::new(value)).expect("it has no headers");
             }
             Protocol::Redis => {
                 out.extend_from_slice(b"*4\r\n$3\r\nPUB");
@@ -38,7 +38,11 @@ impl Protocol {
         let (reply, length) = match self {
             Protocol::Line => {
                 let end = inbox.line()?;
-                (publish_reply(&inbox.unused()[..end], asked), end + 1)
+                (
+                    publish_reply(&inbox.unused()[..end], asked)
+                        .map(|receipt| (receipt.position.offset, receipt.level)),
+                    end + 1,
+                )
             }
             Protocol::Redis => {
                 // An array of an offset and a level has three lines, and an error has one.

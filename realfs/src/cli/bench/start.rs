@@ -11,6 +11,7 @@ use super::case::Variant;
 use super::interrupt::Interrupt;
 use super::report::rounded;
 use crate::calls;
+use plimsoll_client::Position;
 use plimsoll_client::{Level, Publication, Publisher};
 use rustix::fd::AsFd;
 use serde_json::json;
@@ -127,7 +128,7 @@ impl Content {
 }
 
 fn fill_log(broker: &Broker, bytes: u64, interrupt: &Interrupt) -> Result<(), Failure> {
-    let mut publisher = Publisher::new(broker.client()?, Some(broker.topic()), Level::Written, 64, false);
+    let mut publisher = Publisher::new(broker.client()?, broker.topic(), Level::Written, 64, false);
     let value = vec![b'x'; MESSAGE_BYTES];
     for _ in 0..bytes / MESSAGE_BYTES as u64 {
         interrupt.check()?;
@@ -141,12 +142,12 @@ fn make_topics(broker: &Broker, count: usize) -> Result<(), Failure> {
         let mut client = broker.client()?;
         for number in (first..count).step_by(CREATORS) {
             let topic = format!("topic-{number}");
-            client.create(&topic)?;
+            client.create(&topic, &[])?;
             for _ in 0..3 {
-                client.store(Some(&topic), Level::Durable, &Publication::new(b"a message"))?;
+                client.publish(&topic, Level::Durable, &Publication::new(b"a message"))?;
             }
-            let _ = client.fetch(Some(&topic), "group", 1, 0, false)?;
-            client.ack(Some(&topic), "group", 0)?;
+            let _ = client.fetch(&topic, "group", 1, 0, false)?;
+            client.ack(&topic, "group", Position::bare(0), Level::Default)?;
         }
         Ok(())
     };

@@ -12,7 +12,7 @@ use super::report::{micros, rounded};
 use super::speech::Protocol;
 use crate::server::store::{measure_puts, remove_all};
 use hdrhistogram::Histogram;
-use plimsoll_client::{Level, Outcome, Publication};
+use plimsoll_client::{Error, Level, Publication};
 use serde_json::json;
 use std::io::Write;
 use std::time::{Duration, Instant};
@@ -63,7 +63,7 @@ impl Case {
             catch_up(broker)?;
         }
         let topic = broker.topic();
-        let next = broker.client()?.status(Some(topic))?.next;
+        let next = broker.client()?.status(topic)?.next;
         let slice = load::run(|| broker.socket(), topic, &self.load, args.limit(), next, interrupt)?;
         self.messages += slice.messages;
         self.seconds += slice.elapsed.as_secs_f64();
@@ -123,9 +123,10 @@ fn catch_up(broker: &Broker) -> Result<(), Failure> {
     let begun = Instant::now();
     let mut client = broker.client()?;
     while begun.elapsed() < CATCHES_UP {
-        let outcome = client.publish(Some(broker.topic()), Level::Replicated, &Publication::new(b"last"))?;
-        if matches!(outcome, Outcome::Stored { level: Level::Replicated, .. }) {
-            return Ok(());
+        match client.publish(broker.topic(), Level::Replicated, &Publication::new(b"last")) {
+            Ok(_) => return Ok(()),
+            Err(Error::Broker(_)) => {}
+            Err(error) => return Err(error.into()),
         }
     }
     Err(Failure::Bench(format!("the copy has not caught up in {} s", CATCHES_UP.as_secs())))

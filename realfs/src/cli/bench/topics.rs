@@ -4,6 +4,7 @@ use super::super::failure::Failure;
 use super::broker::Broker;
 use super::interrupt::Interrupt;
 use super::load::Target;
+use crate::single_log;
 use plimsoll_client::{Client, Level, Measured, Publication};
 
 /// Topics that exist on a broker.
@@ -21,12 +22,12 @@ impl Topics {
         }
         let names: Vec<String> = (0..count).map(|number| format!("bench-{number}")).collect();
         let mut client = broker.client()?;
-        let existing = client.topics()?;
+        let existing = single_log::names(&mut client)?;
         for name in names.iter().filter(|name| !existing.contains(name)) {
             interrupt.check()?;
-            client.create(name)?;
+            client.create(name, &[])?;
             // The first message of a topic prepares its file. With many topics a short round would measure little else.
-            client.store(Some(name), Level::Durable, &Publication::new(b"before the first round"))?;
+            client.publish(name, Level::Durable, &Publication::new(b"before the first round"))?;
         }
         if !is_foreign && broker.variant.copies() > 0 {
             // Else the first round would wait for copies that are still creating these topics.
@@ -37,7 +38,7 @@ impl Topics {
 
     /// The topics with their next offsets.
     pub(super) fn targets(&self, client: &mut Client) -> Result<Vec<Target>, Failure> {
-        let target = |topic: &String| Ok(Target { topic: topic.clone(), base: client.status(Some(topic))?.next });
+        let target = |topic: &String| Ok(Target { topic: topic.clone(), base: client.status(topic)?.next });
         self.names.iter().map(target).collect()
     }
 
@@ -45,7 +46,7 @@ impl Topics {
     pub(super) fn forces(&self, client: &mut Client) -> Result<u64, Failure> {
         match &self.names[..] {
             // Others may use that broker too, and the user may have rights for this topic only.
-            [topic] if self.is_foreign => Ok(client.status(Some(topic))?.forces),
+            [topic] if self.is_foreign => Ok(client.status(topic)?.forces),
             _ => forces_in(&client.metrics()?).ok_or_else(|| {
                 Failure::Bench("the broker has no metric force_seconds; measure it without --topics".into())
             }),

@@ -3,6 +3,8 @@
 use super::super::seek::offset_of;
 use super::super::{time, values};
 use crate::clock;
+use crate::single_log;
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered, Error, SeekTo};
 use std::collections::VecDeque;
 
@@ -27,9 +29,9 @@ fn since(text: &str) -> Result<i64, String> {
 impl Begin {
     /// `is_new`: the partition was added since the command began, so all its messages are wanted.
     pub(super) fn offset(&self, client: &mut Client, log: &str, is_new: bool) -> Result<u64, Error> {
-        let status = client.status(Some(log))?;
+        let status = client.status(log)?;
         match (self.since, self.last) {
-            (Some(time_ms), _) => client.find_time(Some(log), time_ms),
+            (Some(time_ms), _) => single_log::find_time(client, log, time_ms),
             (_, Some(count)) if !is_new => {
                 let end = offset_of(client, &status, SeekTo::End)?;
                 first_of_last(client, log, status.start..end, count as usize)
@@ -47,7 +49,7 @@ fn first_of_last(client: &mut Client, log: &str, mut unread: std::ops::Range<u64
         let (mut next, mut newest) = (from, VecDeque::new());
         while next < unread.end {
             let before = next;
-            for delivered in client.read(Some(log), next, unread.end - next, false)?.iter() {
+            for delivered in client.read(log, Position::bare(next), unread.end - next, 0, false)?.iter() {
                 match delivered {
                     Delivered::Gap { next: end, .. } => next = end,
                     Delivered::Message(message) => {

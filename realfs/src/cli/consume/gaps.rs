@@ -1,5 +1,6 @@
 //! Tells which offsets were removed before they were read.
 
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Delivered};
 use std::io::{self, Write};
 use std::ops::Range;
@@ -23,7 +24,7 @@ pub(super) fn print_for_group(
     let mut last_job = None;
     while !gap.is_empty() {
         let before = gap.start;
-        if let Ok(batch) = client.read(Some(topic), gap.start, AT_ONCE.min(gap.end - gap.start), false) {
+        if let Ok(batch) = client.read(topic, Position::bare(gap.start), AT_ONCE.min(gap.end - gap.start), 0, false) {
             for delivered in batch.iter() {
                 match delivered {
                     Delivered::Message(message) if message.offset < gap.end => {

@@ -65,7 +65,7 @@ impl Logs {
             let log = from.log(&self.topic, &partitions::logs(client, &self.topic)?)?.clone();
             self.all.push(Log::new(log.name, log.partition, Some(from.offset), false));
             self.is_fixed = true;
-        } else if has_group && client.has_partitions()? {
+        } else if has_group {
             // The broker takes the partitions in turn.
             self.all.push(Log::new(self.topic.clone(), 0, None, false));
         } else {
@@ -101,7 +101,7 @@ impl Logs {
         for log in &mut self.all {
             let goal = match log.goal {
                 Some(goal) => goal,
-                None => *log.goal.insert(client.status(Some(&log.name))?.durable),
+                None => *log.goal.insert(client.status(&log.name)?.durable),
             };
             if log.position.unwrap_or(0) >= goal {
                 continue;

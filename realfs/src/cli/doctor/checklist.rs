@@ -4,7 +4,7 @@ use super::super::partitions::Owners;
 use super::super::{backup, escape, time};
 use crate::ages::{number, value};
 use crate::server::connect_as_operator;
-use plimsoll_client::{Client, Error, Measured, Options};
+use plimsoll_client::{Client, Error, Features, Measured, Options};
 use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
 use std::fs;
@@ -47,7 +47,7 @@ pub(super) fn check(data: &Path, backups: Option<&Path>) -> Checklist {
         }
         Err(_) => return Checklist::NoBroker,
     };
-    let options = Options { start_timeout: Duration::ZERO, ..Options::default() };
+    let options = Options { start_timeout: Duration::ZERO, features: Features::SingleLogs, ..Options::default() };
     let asked = Client::over(stream, "the broker", options).and_then(|client| ask(client, data, backups));
     asked.unwrap_or_else(|error| Checklist::NotChecked(escape::text(error.to_string())))
 }
@@ -165,7 +165,7 @@ fn jobs(client: &mut Client, metrics: &Metrics, owners: &Owners) -> Result<Resul
         if layout::is_of_dead_letters(log) {
             continue;
         }
-        let settings = match client.configure(Some(log), name, &[]) {
+        let settings = match client.configure(log, name, &[]) {
             Ok(settings) => settings,
             // It was deleted meanwhile.
             Err(Error::Broker(_)) => continue,

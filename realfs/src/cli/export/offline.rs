@@ -10,7 +10,8 @@
 use super::directory::Directory;
 use crate::cli::failure::Failure;
 use crate::cli::segment::{self, PIECE};
-use plimsoll_client::SeekTo;
+use crate::single_log;
+use plimsoll_client::{Position, SeekTo};
 use plimsoll_core::damage::repair::Records;
 use plimsoll_core::damage::salvage::{Piece, Salvage, Unreadable};
 use plimsoll_core::format::frame::{self, Frame, Kind, LogId, Salt};
@@ -79,8 +80,8 @@ pub(super) struct Range {
 impl Range {
     pub(super) fn new(from: SeekTo, to: SeekTo) -> Range {
         let place = |to| match to {
-            SeekTo::Start => SeekTo::Offset(0),
-            SeekTo::End => SeekTo::Offset(u64::MAX),
+            SeekTo::Start => single_log::at_offset(0),
+            SeekTo::End => single_log::at_offset(u64::MAX),
             to => to,
         };
         Range { from: place(from), to: place(to) }
@@ -91,9 +92,9 @@ impl Range {
         let is_reached = |place: &mut SeekTo| {
             // A time means the first message with this time or a later one. The clock may have been set back behind it.
             if matches!(place, SeekTo::TimeMs(wanted) if time_ms >= *wanted) {
-                *place = SeekTo::Offset(offset);
+                *place = single_log::at_offset(offset);
             }
-            matches!(place, SeekTo::Offset(wanted) if offset >= *wanted)
+            matches!(place, SeekTo::Position(Position { offset: wanted, .. }) if offset >= *wanted)
         };
         let begun = is_reached(&mut self.from);
         if is_reached(&mut self.to) { Break(()) } else { Continue(begun) }
@@ -101,14 +102,15 @@ impl Range {
 
     /// The part of these offsets that may be wanted. Their times are unknown.
     fn clip(&self, first: u64, next: u64) -> Option<(u64, u64)> {
-        let from = if let SeekTo::Offset(from) = self.from { first.max(from) } else { first };
-        let to = if let SeekTo::Offset(to) = self.to { next.min(to) } else { next };
+        let from =
+            if let SeekTo::Position(Position { offset: from, .. }) = self.from { first.max(from) } else { first };
+        let to = if let SeekTo::Position(Position { offset: to, .. }) = self.to { next.min(to) } else { next };
         (from < to || (first == next && from == first && to == next)).then_some((from, to))
     }
 
     /// Whether messages below this offset are not needed, neither for the export nor to find its end.
     fn begins_at_or_above(&self, offset: u64) -> bool {
-        matches!((self.from, self.to), (SeekTo::Offset(from), SeekTo::Offset(_)) if offset <= from)
+        matches!((self.from, self.to), (SeekTo::Position(from), SeekTo::Position(_)) if offset <= from.offset)
     }
 }
 
@@ -184,7 +186,7 @@ impl<'a> Topic<'a> {
         let file = fs::read(self.root.join(layout::producers(&self.dir))).unwrap_or_default();
         let stored = self.log_id.and_then(|id| producers::parse_with_transactions(&file, &id));
         let mut index = stored.map(|(_, index)| index).unwrap_or_default();
-        let range = Range::new(SeekTo::Offset(index.end()), SeekTo::End);
+        let range = Range::new(single_log::at_offset(index.end()), SeekTo::End);
         self.walk(range, Purpose::Transactions(&mut index), &|_| (), &mut |_| Ok(()))?;
         Ok(index)
     }
@@ -622,7 +624,7 @@ mod tests {
         };
         assert_eq!(wanted(SeekTo::Start, SeekTo::End), [0, 1, 2, 3, 4, 5]);
         assert_eq!(wanted(SeekTo::TimeMs(20), SeekTo::TimeMs(40)), [1, 2, 3]);
-        assert_eq!(wanted(SeekTo::Offset(4), SeekTo::Offset(5)), [4]);
+        assert_eq!(wanted(single_log::at_offset(4), single_log::at_offset(5)), [4]);
         assert!(wanted(SeekTo::End, SeekTo::End).is_empty());
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn delete(connection: &Connection, group: &str, is_confirmed: bool) -
         let message = format!("this deletes the committed offsets of group {name} in all topics; confirm with --yes");
         return Err(Failure::Usage(message));
     }
-    connection.connect()?.delete_kafka_group(group)?;
+    connection.connect_to_logs()?.delete_kafka_group(group)?;
     say(format_args!("deleted group {name}"))
 }
 

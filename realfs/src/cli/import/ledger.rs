@@ -8,6 +8,8 @@
 
 use super::ids::Origin;
 use super::line::Line;
+use crate::text::borrowed;
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Code, Delivered, Error, Level, Publication, TopicStatus};
 use ring::digest::{SHA256, digest};
 use std::collections::HashSet;
@@ -37,7 +39,7 @@ pub(super) struct Ledger {
 impl Ledger {
     /// Reads the records for the topic with these partitions.
     pub(super) fn read(client: &mut Client, logs: &[TopicStatus]) -> Result<Ledger, Error> {
-        let key = logs[0].log.unwrap_or_default().to_string();
+        let key = logs[0].log.to_string();
         let mut ledger = Ledger { key, ..Ledger::default() };
         match ledger.read_records(client) {
             Err(error) if error.is(Code::NoTopic) => {}
@@ -55,11 +57,11 @@ impl Ledger {
     }
 
     fn read_records(&mut self, client: &mut Client) -> Result<(), Error> {
-        let status = client.status(Some(TOPIC))?;
+        let status = client.status(TOPIC)?;
         self.has_topic = true;
         let mut next = status.start;
         while next < status.durable {
-            let batch = client.read(Some(TOPIC), next, RECORDS_A_READ, true)?;
+            let batch = client.read(TOPIC, Position::bare(next), RECORDS_A_READ, 0, true)?;
             if batch.is_empty() {
                 break;
             }
@@ -121,12 +123,12 @@ impl Ledger {
             let off = ["retain-ms", "retain-bytes", "capacity-bytes"].map(|name| (name, "0".to_owned()));
             let others = [("retain-consumed", "no"), ("compact", "no"), ("partitions", "1")];
             let settings = Vec::from_iter(off.into_iter().chain(others.map(|(name, value)| (name, value.to_owned()))));
-            client.create_with(TOPIC, &settings)?;
+            client.create(TOPIC, &borrowed(&settings))?;
             self.has_topic = true;
         }
         client.force(Level::Durable)?;
         let record = Publication { key: Some(self.key.as_bytes()), ..Publication::new(value) };
-        client.store(Some(TOPIC), Level::Durable, &record).map(drop)
+        client.publish(TOPIC, Level::Durable, &record).map(drop)
     }
 
     fn note_refusal(&mut self, result: Result<(), Error>) -> Result<(), Error> {

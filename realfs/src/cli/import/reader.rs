@@ -5,6 +5,7 @@
 use super::super::failure::Failure;
 use super::super::record::Content;
 use super::ids::Id;
+use crate::single_log;
 use indicatif::ProgressBar;
 use plimsoll_client::{Batch, Client, Delivered, Level, Message, Position, Publisher, TopicStatus};
 use std::collections::BTreeMap;
@@ -66,7 +67,7 @@ impl Reader {
     pub(super) fn offset_at(&mut self, partition: u32, time_ms: Option<i64>) -> Result<u64, Failure> {
         let Some(time_ms) = time_ms else { return Ok(0) };
         let name = self.name(partition)?;
-        Ok(self.publisher.settled_client()?.find_time(Some(&name), time_ms)?)
+        Ok(single_log::find_time(self.publisher.settled_client()?, &name, time_ms)?)
     }
 
     /// Calls `found` with the id and the position of each message that has an id.
@@ -118,7 +119,7 @@ impl Reader {
         let name = self.name(partition)?;
         let deadline = Instant::now() + Duration::from_millis(COPIES_PATIENCE_MS);
         loop {
-            match self.publisher.settled_client()?.status(Some(&name))?.replicated {
+            match self.publisher.settled_client()?.status(&name)?.replicated {
                 replicated if replicated.unwrap_or(0) >= end => return Ok(()),
                 Some(_) if Instant::now() < deadline => self.pause("waiting for the copies"),
                 _ => {
@@ -164,19 +165,19 @@ impl Reader {
         while self.logs[index].durable <= offset {
             let client = self.publisher.settled_client()?;
             client.force(Level::Durable)?;
-            self.logs[index].durable = client.status(Some(&name))?.durable;
+            self.logs[index].durable = client.status(&name)?.durable;
             if self.logs[index].durable <= offset {
                 self.pause("waiting until the topic is durable");
             }
         }
         let durable = self.logs[index].durable;
         let client = self.publisher.settled_client()?;
-        let awaited = if client.read(Some(&name), offset, 1, false)?.is_empty() {
+        let awaited = if client.read(&name, Position::bare(offset), 1, 0, false)?.is_empty() {
             awaited(client, &name, durable)?
         } else {
             None
         };
-        let batch = client.read_wait(Some(&name), offset, max, awaited.map_or(0, |_| COPIES_PATIENCE_MS), true)?;
+        let batch = client.read(&name, Position::bare(offset), max, awaited.map_or(0, |_| COPIES_PATIENCE_MS), true)?;
         if let Some(awaited) = awaited.filter(|_| batch.is_empty()) {
             return Err(Failure::Refused(format!(
                 "offset {offset} of topic {name} can't be compared before {awaited}"
@@ -199,9 +200,9 @@ impl Reader {
 /// What has to happen before all messages below `end` can be read.
 fn awaited(client: &mut Client, log: &str, end: u64) -> Result<Option<&'static str>, Failure> {
     // No message is so young, so this finds where the log ends for readers.
-    if client.find_time(Some(log), i64::MAX)? < end {
+    if single_log::find_time(client, log, i64::MAX)? < end {
         return Ok(Some("an open transaction has ended (plimsoll transactions)"));
     }
-    let lacks_copies = client.status(Some(log))?.replicated.is_some_and(|replicated| replicated < end);
+    let lacks_copies = client.status(log)?.replicated.is_some_and(|replicated| replicated < end);
     Ok(lacks_copies.then_some("the copies have it (visible=replicated)"))
 }

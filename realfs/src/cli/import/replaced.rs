@@ -59,7 +59,7 @@ impl LastMessage {
 impl CompactedKeys {
     /// `None`: the topic is not compacted.
     pub(super) fn of(client: &mut Client, topic: &str) -> Result<Option<CompactedKeys>, Error> {
-        let settings = client.settings(Some(topic))?;
+        let settings = client.settings(topic)?;
         let value = |wanted: &str| settings.iter().find(|(name, ..)| name == wanted).map(|(_, value, _)| &value[..]);
         if value("compact").is_none_or(|compact| compact == "no") {
             return Ok(None);
@@ -79,7 +79,7 @@ impl CompactedKeys {
     ) -> Result<bool, Failure> {
         let Some(key) = compaction_key(&line.content) else { return Ok(false) };
         self.scan_once(reader, logs)?;
-        let own = (0..).zip(logs).find(|(_, status)| status.log == Some(origin.log));
+        let own = (0..).zip(logs).find(|(_, status)| status.log == origin.log);
         let Some(last) = self.keys.get(&self.hash(key)).copied() else {
             return match own {
                 Some((partition, status)) => self.may_be_deleted(reader, partition, status, line),

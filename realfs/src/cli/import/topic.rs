@@ -18,8 +18,8 @@ use super::line::Line;
 use super::reader::Reader;
 use super::replaced::{CompactedKeys, compaction_key};
 use indicatif::ProgressBar;
-use plimsoll_client::wire::encode_job_with_nulls;
-use plimsoll_client::{Error, Job, Level, Position, Publication, Publisher, TopicStatus};
+use plimsoll_client::wire::encode_publish;
+use plimsoll_client::{Error, Level, Position, Publication, Publisher, TopicStatus};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
@@ -203,7 +203,7 @@ impl Topic {
 
     pub(super) fn finish(mut self) -> (Summary, Option<Error>) {
         let error = self.reader.publisher.drain();
-        for (label, position) in self.reader.publisher.take_positions() {
+        for (label, position) in self.reader.publisher.take_receipts() {
             let sent = self.in_flight.remove(&label).expect("each receipt is of a line");
             if self.is_new(position) {
                 self.count_stored(&sent, position);
@@ -274,7 +274,7 @@ impl Topic {
 
     /// `None`: it is not of a log of this very topic.
     fn own_position(&self, origin: Origin) -> Option<Position> {
-        let partition = self.logs.iter().position(|status| status.log == Some(origin.log))?;
+        let partition = self.logs.iter().position(|status| status.log == origin.log)?;
         Some(Position::new(partition as u32, origin.offset))
     }
 
@@ -291,7 +291,7 @@ impl Topic {
     fn first_origin(&self, line: &Line) -> Option<Origin> {
         let origin = line.origin?;
         let id = line.id.filter(|_| self.own_position(origin).is_some());
-        let earlier = id.and_then(|id| self.logs.iter().find_map(|status| Origin::of(status.log?, id)));
+        let earlier = id.and_then(|id| self.logs.iter().find_map(|status| Origin::of(status.log, id)));
         Some(earlier.map_or(origin, |(earlier, _)| earlier))
     }
 
@@ -380,15 +380,22 @@ impl Topic {
         let Content { key, headers, value, nulls } = &line.content;
         let id = origin.map(|origin| origin.id(variant));
         self.reader.publisher.label(line.number);
-        let message = Publication { value, key: key.as_deref(), headers, sent_ms: line.sent_ms, id };
+        let message = Publication {
+            key: key.as_deref(),
+            headers,
+            nulls,
+            sent_ms: line.sent_ms,
+            id: id.map(Into::into),
+            earlier_id: line.id_text.as_deref(),
+            ..Publication::new(value)
+        };
         if line.target.is_some() || line.id_text.is_some() {
-            let (mut request, mut job) = (Vec::new(), Job::from(message));
-            job.earlier_id = line.id_text.as_deref();
+            let mut request = Vec::new();
             let log = line.target.map(|partition| self.name_of(partition)).transpose()?;
-            encode_job_with_nulls(&mut request, log.or(self.reader.publisher.topic()), self.level, &job, nulls)?;
+            encode_publish(&mut request, log.unwrap_or(self.reader.publisher.topic()), self.level, &message)?;
             self.reader.publisher.push_encoded(&request, NonZeroU32::MIN)?;
         } else {
-            self.reader.publisher.push_with_nulls(&message, nulls)?;
+            self.reader.publisher.push(&message)?;
         }
         self.origins_in_flight.extend(origin);
         self.in_flight.insert(line.number, InFlight { line, variant, was_removed });
@@ -409,7 +416,7 @@ impl Topic {
     /// The broker remembers the ids of removed messages too, and answers `OK` with the old offset. Then nothing was stored.
     fn check_receipts(&mut self) -> Result<(), Failure> {
         let (mut duplicates, mut overtakers) = (Vec::new(), Vec::new());
-        for (label, position) in self.reader.publisher.take_positions() {
+        for (label, position) in self.reader.publisher.take_receipts() {
             let sent = self.in_flight.remove(&label).expect("each receipt is of a line");
             if let Some(origin) = self.first_origin(&sent.line) {
                 self.origins_in_flight.remove(&origin);

@@ -1,9 +1,8 @@
 //! `pub --delay` and `--at`. The time travels in a header, which every kind of publish can carry.
 
-use super::super::failure::{Failure, complain};
+use super::super::failure::complain;
 use super::super::{time, values};
 use crate::clock;
-use plimsoll_client::{Client, Code};
 use plimsoll_core::format::job;
 use std::time::Duration;
 
@@ -53,17 +52,4 @@ impl Later {
 /// Whether these headers say when a message is due.
 pub(super) fn is_among(headers: &[(Vec<u8>, Vec<u8>)]) -> bool {
     headers.iter().any(|(name, _)| name == job::DELAY.as_bytes() || name == job::AT.as_bytes())
-}
-
-/// Whether the broker would store the header like any other, and deliver at once. Such a broker also lacks `WAITING`, which changes
-/// nothing, and which everyone who may publish may send.
-pub(super) fn is_ignored(client: &mut Client, topic: Option<&str>) -> Result<bool, Failure> {
-    match client.scheduled(topic, "any", u64::MAX, 1) {
-        Ok(_) => Ok(false),
-        Err(error) if error.is(Code::BadRequest) => Ok(true),
-        Err(error) if [Code::NoGroup, Code::NoTopic, Code::WrongKind, Code::BadName].iter().any(|it| error.is(*it)) => {
-            Ok(false)
-        }
-        Err(error) => Err(error.into()),
-    }
 }

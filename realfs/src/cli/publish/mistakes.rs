@@ -2,6 +2,7 @@
 
 use super::super::failure::complain;
 use super::Args;
+use crate::single_log;
 use plimsoll_client::Client;
 use plimsoll_core::format::names::is_plain;
 use rustix::fs::{FileType, fstat};
@@ -44,7 +45,7 @@ fn misplaced_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a str> {
     // `pub one two` looks the same. A script that does this gets no warning unless there is such a topic.
     let is_suspect = !rest.is_empty() && (io::stderr().is_terminal() || !rest.iter().any(|payload| is_plain(payload)));
     let is_likely = (!rest.is_empty() || is_input_redirected())
-        && ((is_suspect && is_plain(first)) || client.topics().is_ok_and(|topics| has(&topics, first)));
+        && ((is_suspect && is_plain(first)) || single_log::names(client).is_ok_and(|topics| has(&topics, first)));
     is_likely.then_some(first)
 }
 
@@ -53,6 +54,6 @@ fn second_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a String> {
     args.topic.as_ref()?;
     let mut marked = args.payloads.iter().filter(|word| word.strip_prefix('@').is_some_and(is_plain)).peekable();
     marked.peek()?;
-    let topics = client.topics().ok()?;
+    let topics = single_log::names(client).ok()?;
     marked.find(|word| has(&topics, &word[1..]))
 }

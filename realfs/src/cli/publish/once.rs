@@ -68,7 +68,7 @@ impl StoredLines {
             Err(error) if error.is(Code::NoTopic) => return Ok((publisher, once)),
             logs => logs?,
         };
-        let statuses = logs.iter().map(|log| client.status(Some(&log.name))).collect::<Result<Vec<_>, _>>()?;
+        let statuses = logs.iter().map(|log| client.status(&log.name)).collect::<Result<Vec<_>, _>>()?;
         let bar = progress::begin("pub", Unit::Messages, 0);
         let mut reader = Reader::new(publisher, &statuses, bar.clone());
         // The topic may have grown since an earlier run, so a line can be in any partition.
@@ -104,7 +104,7 @@ impl StoredLines {
         let too_long = |_| Failure::Usage(format!("--once takes at most {} lines; split the file", u32::MAX));
         let sequence = u32::try_from(line).map_err(too_long)?;
         if !self.has(sequence) {
-            publisher.push(line, &Publication { id: Some((self.producer, sequence)), ..message })?;
+            publisher.push(line, &Publication { id: Some((self.producer, sequence).into()), ..message })?;
         }
         Ok(())
     }

@@ -3,8 +3,8 @@
 
 use super::super::positions::Ranges;
 use super::{Args, later};
-use plimsoll_client::wire::{Id, encode_job, encode_job_batch};
-use plimsoll_client::{Client, Error, Job, Publication, Publisher, Summary};
+use plimsoll_client::wire::{Id, encode_batch, encode_publish};
+use plimsoll_client::{Client, Error, Publication, Publisher, Summary};
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::ops::Range;
@@ -61,8 +61,8 @@ impl<'a> Outlet<'a> {
         self.publisher.label(label);
         let Some(id) = &args.id else { return self.publisher.push(message) };
         let mut request = Vec::new();
-        let job = Job::from(*message).id(id).priority(args.priority);
-        encode_job(&mut request, args.topic.as_deref(), args.level.level(), &job)?;
+        let job = message.id(id.as_str()).priority(args.priority);
+        encode_publish(&mut request, self.publisher.topic(), args.level.level(), &job)?;
         self.publisher.push_encoded(&request, NonZeroU32::MIN)
     }
 
@@ -82,9 +82,7 @@ impl<'a> Outlet<'a> {
         self.count_receipts();
         let mut summary = self.publisher.summary().clone();
         summary.unsent += self.values.len() as u64;
-        // An older broker does not tell the partitions.
-        let ranges = if summary.first_position.is_some() { self.ranges } else { Ranges::default() };
-        (summary, ranges, error)
+        (summary, self.ranges, error)
     }
 
     fn gather(&mut self, label: u64, value: &[u8], count_max: usize) -> Result<(), Error> {
@@ -106,10 +104,9 @@ impl<'a> Outlet<'a> {
             Err(_) => Err(Error::Request(format!("producer {producer} has used all its numbers"))),
         });
         let values = self.values.iter().map(|range| &self.gathered[range.clone()]);
-        let jobs =
-            Vec::from_iter(values.map(|value| Job::from(Publication { value, ..template }).priority(args.priority)));
+        let jobs = Vec::from_iter(values.map(|value| Publication { value, priority: args.priority, ..template }));
         let mut request = Vec::new();
-        encode_job_batch(&mut request, args.topic.as_deref(), args.level.level(), id.transpose()?, &jobs, &[])?;
+        encode_batch(&mut request, self.publisher.topic(), args.level.level(), id.transpose()?, &jobs)?;
         self.publisher.label(self.label);
         self.publisher.push_encoded(&request, count)?;
         self.batch_sizes.insert(self.label, count.get().into());
@@ -121,7 +118,7 @@ impl<'a> Outlet<'a> {
     }
 
     fn count_receipts(&mut self) {
-        for (label, first) in self.publisher.take_positions() {
+        for (label, first) in self.publisher.take_receipts() {
             self.ranges.add(first, self.batch_sizes.remove(&label).unwrap_or(1));
         }
     }

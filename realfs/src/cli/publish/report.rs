@@ -11,11 +11,9 @@ use std::time::Duration;
 
 pub(super) struct Report {
     pub(super) summary: Summary,
-    /// Empty if the broker is too old to tell partitions.
     pub(super) ranges: Ranges,
     /// The topic has several partitions.
     pub(super) shows_positions: bool,
-    pub(super) asked: Level,
     pub(super) empty_lines: u64,
     /// The time of `--at`.
     pub(super) at_ms: Option<i64>,
@@ -26,18 +24,11 @@ impl Report {
     /// Counts skipped lines as if the broker had answered that they are duplicates.
     pub(super) fn add(&mut self, skipped: &Skipped) {
         let Some(level) = skipped.level else { return };
-        if self.summary.stored == 0 || self.ranges.partitions() > 0 {
-            self.ranges.extend(&skipped.ranges);
-        }
+        self.ranges.extend(&skipped.ranges);
         let summary = &mut self.summary;
         summary.stored += skipped.count;
         summary.duplicates += skipped.count;
-        summary.below_level += if level < self.asked.least() { skipped.count } else { 0 };
         summary.level = Some(summary.level.map_or(level, |sent| sent.min(level)));
-        if let Some((first, last)) = skipped.ranges.offsets() {
-            summary.first_offset = Some(summary.first_offset.map_or(first, |sent| sent.min(first)));
-            summary.last_offset = summary.last_offset.max(Some(last));
-        }
     }
 
     pub(super) fn print(&self, as_json: bool) -> Result<(), Failure> {
@@ -51,12 +42,7 @@ impl Report {
 
     /// Warns if the messages are less safe than the user may think.
     pub(super) fn warn_about_level(&self) {
-        let Summary { below_level, before_failover, level, .. } = self.summary;
-        if let Some(level) = level.filter(|_| below_level > 0) {
-            let (count, asked, level) = (messages(below_level), self.asked.as_str(), level.as_str());
-            let advice = "too few copies answered in time; check the copies, and do not publish again";
-            complain("pub", format_args!("NOT {asked}: {count} only {level}, because {advice}"));
-        }
+        let before_failover = self.summary.before_failover;
         if before_failover > 0 {
             let count = messages(before_failover);
             let advice = "if the new broker lacks them, export them from the old one's directory and import them";
@@ -105,16 +91,17 @@ impl Report {
 
     fn json(&self) -> serde_json::Value {
         let summary = &self.summary;
-        let duplicates = (summary.possible_duplicates == 0).then_some(summary.duplicates);
+        let (first_offset, last_offset) = self.ranges.offsets().unzip();
         let position = self.ranges.single().filter(|_| summary.stored == 1).map(|(only, _)| only.to_string());
         serde_json::json!({
             "messages": summary.stored,
-            "stored": duplicates.map(|duplicates| summary.stored - duplicates),
-            "duplicates": duplicates,
+            "stored": summary.stored - summary.duplicates,
+            "duplicates": summary.duplicates,
             "level": summary.level.map(Level::as_str),
-            "below_level": summary.below_level,
-            "first_offset": summary.first_offset,
-            "last_offset": summary.last_offset,
+            // The manual of 0.7.0 shows it. A level that is not reached is an error.
+            "below_level": 0,
+            "first_offset": first_offset,
+            "last_offset": last_offset,
             "position": position,
             "partitions": self.ranges.json(),
             "unknown": summary.unknown,
@@ -132,7 +119,7 @@ impl Report {
         if let Some(level) = summary.level {
             let stored_at = match self.shows_positions {
                 true => self.ranges.describe(),
-                false => summary.first_offset.zip(summary.last_offset).map(|(first, last)| offsets(first, last)),
+                false => self.ranges.offsets().map(|(first, last)| offsets(first, last)),
             };
             let offsets = stored_at.map(|text| text + ", ");
             let (count, level, offsets) = (messages(summary.stored), level.as_str(), offsets.unwrap_or_default());
@@ -141,9 +128,7 @@ impl Report {
         } else {
             writeln!(out, "0 messages")?;
         }
-        if summary.possible_duplicates > 0 {
-            writeln!(out, "duplicates: not known, because the broker is too old to report them")?;
-        } else if summary.duplicates > 0 {
+        if summary.duplicates > 0 {
             writeln!(
                 out,
                 "stored: {}, duplicates (not stored): {}",

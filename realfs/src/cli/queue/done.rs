@@ -60,9 +60,8 @@ pub(super) fn list(Args { group, max, shown, at }: &Args) -> Result<(), Failure>
         ("worker", When::Always, |job| text(job.worker.clone())),
         WithId::COLUMN,
     ];
-    shown.print("queue done", &at.connection, |client, out| {
-        client.enable_partitions();
-        let done = client.done(Some(&at.topic), group, *max).inspect_err(|_| {
+    shown.print("queue done", at.connection.connect()?, |client, out| {
+        let done = client.done(&at.topic, group, *max).inspect_err(|_| {
             hints::tell_of_queues_elsewhere(client, "queue done", &at.topic, Some(group));
         })?;
         let mut rows = Vec::new();

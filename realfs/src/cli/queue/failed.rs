@@ -11,6 +11,7 @@ use super::ids::Ids;
 use super::paging::{Entry, Paging, job_column};
 use super::text;
 use crate::letters::{Letter, Source};
+use crate::single_log;
 use clap::ArgGroup;
 use plimsoll_client::{Client, Error, Failed, Position};
 use serde_json::{Value, json};
@@ -115,8 +116,7 @@ fn cut_for_preview(value: &mut Vec<u8>) {
 }
 
 pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure> {
-    paging.shown.print("queue failed", &paging.at.connection, |client, out| {
-        client.enable_partitions();
+    paging.shown.print("queue failed", paging.at.connection.connect()?, |client, out| {
         let sources = Source::all(client, &paging.at.topic)?;
         let mut columns = COLUMNS.to_vec();
         if !paging.shown.wide {
@@ -125,8 +125,7 @@ pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure
         if sources.len() > 1 {
             columns[0] = job_column();
             columns[2] = ("letter", When::Wide, |letter| letter.offset.to_string());
-        } else if client.has_partitions()? {
-            // An older broker does not take the names of jobs.
+        } else {
             columns.push(job_column());
         }
         columns.push(("id", When::IfAny, |letter| text(letter.id_text.clone())));
@@ -190,8 +189,8 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
             None => letters.push(name.offset),
         }
     }
-    let mut client = args.at.connection.connect()?.with_partitions();
-    let (topic, which) = (Some(args.at.topic.as_str()), args.filter.which());
+    let mut client = args.at.connection.connect()?;
+    let (topic, which) = (args.at.topic.as_str(), args.filter.which());
     for id in &args.ids.texts {
         let found = client.failed_jobs_with_id(topic, which.queue, id)?;
         if found.is_empty() {
@@ -209,19 +208,9 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         let advice = "name the job as PARTITION:OFFSET, or add --letters";
         return Err(Failure::Refused(format!("nothing was {done}: {ambiguity}; {advice}")));
     }
-    let mut count = match (jobs.is_empty(), retries) {
-        (true, _) => 0,
-        (false, true) => client.retry_jobs(topic, &which, &jobs)?,
-        (false, false) => client.discard_jobs(topic, &which, &jobs)?,
-    };
-    if asked == 0 {
-        count += if retries { client.retry(topic, &which, None)? } else { client.discard(topic, &which, None)? };
-    } else if !letters.is_empty() {
-        count += match retries {
-            true => client.retry_in_own_log(topic, &which, &letters)?,
-            false => client.discard_in_own_log(topic, &which, &letters)?,
-        };
-    }
+    jobs.extend(single_log::positions(&letters));
+    let only = (asked > 0).then_some(jobs.as_slice());
+    let count = if retries { client.retry(topic, &which, only)? } else { client.discard(topic, &which, only)? };
     match args.json {
         true => say(json!({ done: count }))?,
         false => say(format_args!("{count} dead letter{} {done}", if count == 1 { "" } else { "s" }))?,

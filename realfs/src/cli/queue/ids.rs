@@ -47,7 +47,7 @@ impl<T: Entry> WithId<T> {
     /// For entries of this log.
     pub(super) fn ask(client: &mut Client, log: &Log, entries: Vec<T>) -> Result<Vec<WithId<T>>, Error> {
         let jobs = Vec::from_iter(entries.iter().filter_map(Entry::job));
-        let mut ids = client.id_texts(Some(&log.name), &jobs)?;
+        let mut ids = client.id_texts(&log.name, &jobs)?;
         Ok(entries
             .into_iter()
             .map(|entry| WithId { id: entry.job().and_then(|job| ids.remove(&job)), entry })

@@ -7,6 +7,7 @@ use super::super::partitions::{Owners, ServedLogs, merge_rows};
 use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
 use super::super::{escape, hints, time};
+use plimsoll_client::FailedPage;
 use plimsoll_client::{Batch, Client, Delivered, Error, Failed, QueueStatus};
 use plimsoll_core::format::layout;
 use serde_json::{Value, json};
@@ -68,21 +69,20 @@ const QUEUES: [Column<Row>; 15] = [
 
 pub(super) fn list(args: &Args) -> Result<(), Failure> {
     let Listing { all, shown, at } = &args.listing;
-    shown.print("queue list", &at.connection, |client, out| {
+    shown.print("queue list", at.connection.connect_to_logs()?, |client, out| {
         let served = ServedLogs::ask(client, (!all).then_some(&at.topic))?;
         let logs = served.logs.as_slice();
         let owners = match args.partitions || shown.json || logs == [at.topic.as_str()] {
             true => Owners::default(),
             false => Owners::ask(client, logs.iter().map(String::as_str))?,
         };
-        client.enable_run_times();
-        let mut failed_jobs = FailedJobs { connection: &at.connection, with_partitions: None };
+        let mut failed_jobs = FailedJobs { connection: &at.connection, of_whole_topics: None };
         let mut rows = Vec::new();
         let mut log_counts = BTreeMap::<&str, usize>::new();
         for log in logs {
             let topic = owners.topic_of(log);
             *log_counts.entry(topic).or_default() += 1;
-            for queue in client.queues(Some(log))? {
+            for queue in client.queues(log)? {
                 let failed = failed_jobs.count(client, log, &queue);
                 rows.push(Row { topic: topic.to_owned(), queue, failed, partitions: 1 });
             }
@@ -111,7 +111,7 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
 struct FailedJobs<'a> {
     connection: &'a Connection,
     /// With partitions a name stands for other logs than in the list, so this is a connection of its own.
-    with_partitions: Option<Client>,
+    of_whole_topics: Option<Client>,
 }
 
 impl FailedJobs<'_> {
@@ -121,16 +121,21 @@ impl FailedJobs<'_> {
             return Some(0);
         }
         let which = Failed::of(&queue.group);
-        let mut count =
-            queue.dying + count_pages(|from| Ok(Page::of(&client.failed(Some(log), &which, from, PAGE)?)))?;
+        let mut count = queue.dying
+            + count_pages(|from| Ok(Page::of(&client.failed(log, &which, FailedPage::new(from, PAGE))?)))?;
         // The first partition also has the letters from before its topic has grown.
         if let Some(topic) = log.strip_suffix("#0") {
-            if self.with_partitions.is_none() {
-                self.with_partitions = Some(self.connection.connect().ok()?.with_partitions());
+            if self.of_whole_topics.is_none() {
+                self.of_whole_topics = Some(self.connection.connect().ok()?);
             }
-            let client = self.with_partitions.as_mut()?;
-            count +=
-                count_pages(|from| Ok(Page::of(&client.failed_in_own_log(Some(topic), &which, from, PAGE, false)?)))?;
+            let client = self.of_whole_topics.as_mut()?;
+            count += count_pages(|from| {
+                Ok(Page::of(&client.failed(
+                    topic,
+                    &which,
+                    FailedPage { own_log: true, ..FailedPage::new(from, PAGE) },
+                )?))
+            })?;
         }
         Some(count)
     }

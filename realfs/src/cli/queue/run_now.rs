@@ -5,6 +5,7 @@ use super::super::place::TopicAddress;
 use super::super::positions::MessageRange;
 use super::super::{hints, partitions};
 use super::ids::Ids;
+use plimsoll_client::JobName;
 use plimsoll_client::{Code, JobState, Position};
 
 /// Let jobs run now that are scheduled, or wait for a retry
@@ -32,7 +33,7 @@ pub(super) struct Args {
 
 /// Returns how many of the jobs did not wait for a time.
 pub(super) fn run_now(Args { group, jobs, ids, at }: &Args) -> Result<usize, Failure> {
-    let mut client = at.connection.connect()?;
+    let mut client = at.connection.connect_to_logs()?;
     hints::tell_if_without_queues(&mut client, "queue run", &at.topic);
     let logs = partitions::logs(&mut client, &at.topic)?;
     // A wrong name is found before anything is changed.
@@ -40,14 +41,18 @@ pub(super) fn run_now(Args { group, jobs, ids, at }: &Args) -> Result<usize, Fai
     let jobs = names.map(|job| Ok((job, job.log(&at.topic, &logs)?))).collect::<Result<Vec<_>, Failure>>()?;
     let (mut refused, mut unreplicated) = (0, Unreplicated::default());
     for (job, log) in jobs {
-        let Some(promoted) = unreplicated.note(client.promote(Some(&log.name), group, job.offset)) else { continue };
+        let Some(promoted) = unreplicated.note(client.promote(&log.name, group, Position::bare(job.offset))) else {
+            continue;
+        };
         let why = match promoted {
             Ok(true) => {
                 say(format_args!("{job} is due now in {group}"))?;
                 continue;
             }
             Ok(false) => {
-                let steps = client.job(Some(&at.topic), Position::new(log.partition, job.offset)).unwrap_or_default();
+                let steps = client
+                    .job(&at.topic, JobName::Position(Position::new(log.partition, job.offset)))
+                    .unwrap_or_default();
                 match steps.iter().find(|step| step.queue == *group).map(|step| step.state) {
                     Some(JobState::Failed) => "it has failed; `plimsoll queue retry` runs it again".to_owned(),
                     None | Some(JobState::Unknown) => "it does not wait for a time".to_owned(),

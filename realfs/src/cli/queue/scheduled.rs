@@ -9,6 +9,7 @@ use super::super::time;
 use super::ids::{Ids, WithId};
 use super::paging::{Entry, Paging, job_column};
 use super::text;
+use crate::single_log;
 use plimsoll_client::{Client, Code, PendingState, Position, Waiting};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -73,14 +74,14 @@ impl Entry for Waiting {
 }
 
 pub(super) fn list(ListArgs { group, paging }: &ListArgs) -> Result<(), Failure> {
-    paging.shown.print("queue scheduled", &paging.at.connection, |client, out| {
+    paging.shown.print("queue scheduled", paging.at.connection.connect_to_logs()?, |client, out| {
         let logs = partitions::logs(client, &paging.at.topic)?;
         let mut columns = COLUMNS;
         if needs_positions(&paging.at.topic, &logs) {
             columns[0] = job_column();
         }
         paging.print(out, group, &columns, &logs, |log, from, max| {
-            let mut page = client.scheduled(Some(&log.name), group, from, max)?;
+            let mut page = client.scheduled(&log.name, group, from, max)?;
             for message in &mut page {
                 message.partition = log.partition;
             }
@@ -91,7 +92,7 @@ pub(super) fn list(ListArgs { group, paging }: &ListArgs) -> Result<(), Failure>
 
 /// Cancels the messages. Returns how often that was not possible.
 pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
-    let (mut client, topic) = (args.at.connection.connect()?, args.at.topic.as_str());
+    let (mut client, topic) = (args.at.connection.connect_to_logs()?, args.at.topic.as_str());
     let logs = partitions::logs(&mut client, topic)?;
     // A wrong name is found before anything is cancelled.
     let mut jobs = Vec::new();
@@ -119,7 +120,9 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
                 continue;
             }
             // One at a time, because the broker only counts what it has cancelled.
-            let Some(cancelled) = unreplicated.note(client.cancel(Some(log), queue, &[job.offset])) else { continue };
+            let Some(cancelled) = unreplicated.note(client.cancel(log, queue, &[Position::bare(job.offset)])) else {
+                continue;
+            };
             let why = match cancelled {
                 Ok(0) => why_not(&mut client, log, queue, job.offset)?,
                 Err(error) if error.is(Code::OutOfRange) => {
@@ -137,7 +140,7 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
     }
     for ((log, queue), offsets) in later {
         for some in offsets.chunks(CANCELLED_AT_ONCE) {
-            unreplicated.note(client.cancel(Some(log), &queue, some)).transpose()?;
+            unreplicated.note(client.cancel(log, &queue, &single_log::positions(some))).transpose()?;
         }
     }
     unreplicated.check()?;
@@ -151,7 +154,7 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
 fn tell_of_other_queues(client: &mut Client, args: &CancelArgs, logs: &[Log]) -> Result<(), Failure> {
     let Some(own) = &args.group else { return Ok(()) };
     for log in logs {
-        if let Some(other) = client.queues(Some(&log.name))?.into_iter().find(|queue| queue.group != *own) {
+        if let Some(other) = client.queues(&log.name)?.into_iter().find(|queue| queue.group != *own) {
             let hint = "a publish with such an id is a duplicate until every queue has cancelled it, also";
             complain("queue cancel", format_args!("{hint} {}; see --all-queues", other.group));
             break;
@@ -164,7 +167,7 @@ fn tell_of_other_queues(client: &mut Client, args: &CancelArgs, logs: &[Log]) ->
 fn chosen_queues(client: &mut Client, args: &CancelArgs, logs: &[Log]) -> Result<Vec<String>, Failure> {
     let mut queues = Vec::from_iter(args.group.clone());
     for log in logs.iter().filter(|_| args.group.is_none()) {
-        let new = client.queues(Some(&log.name))?.into_iter().map(|queue| queue.group);
+        let new = client.queues(&log.name)?.into_iter().map(|queue| queue.group);
         queues.extend(Vec::from_iter(new.filter(|name| !queues.contains(name))));
     }
     if queues.is_empty() {
@@ -175,7 +178,7 @@ fn chosen_queues(client: &mut Client, args: &CancelArgs, logs: &[Log]) -> Result
 }
 
 fn why_not(client: &mut Client, topic: &str, queue: &str, offset: u64) -> Result<&'static str, Failure> {
-    let pending = client.pending(Some(topic), queue, offset, 1)?;
+    let pending = client.pending(topic, queue, offset, 1)?;
     Ok(match pending.iter().find(|message| message.offset == offset).map(|message| &message.state) {
         Some(PendingState::Dying) => "it is becoming a dead letter",
         Some(_) => "a consumer has it",

@@ -1,14 +1,14 @@
 //! `plimsoll queue create`, `alter`, `extend` and `settings`. The flags are made from the core's table.
 
 use super::super::failure::{Failure, complain, output, say};
-use super::super::place::{TopicAddress, each_partition};
+use super::super::place::TopicAddress;
 use super::super::positions::Bound;
 use super::super::seek::seek_to;
 use super::super::table::Table;
 use super::super::{escape, hints, partitions, values};
 use crate::queue_settings::with_defaults;
 use clap::{Arg, ArgMatches, Command};
-use plimsoll_client::{Cause, Client, Code, Error, SeekTo};
+use plimsoll_client::{Cause, Client, Error, SeekTo};
 use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting};
 use serde_json::{Map, Value, json};
 use std::io::Write;
@@ -152,18 +152,12 @@ fn for_people(row: &QueueDefinition, value: &str) -> String {
 pub(super) fn create(args: &CreateArgs) -> Result<(), Failure> {
     let start = args.from.map(|from| from.place);
     start.map_or(Ok(()), crate::replay::check_start).map_err(|what| Failure::Usage(format!("--from {what}")))?;
-    let mut client = args.at.connection.connect()?.with_partitions();
+    let mut client = args.at.connection.connect()?;
     if let Some(first) = args.from.and_then(Bound::message) {
         let logs = partitions::logs(&mut client, &args.at.topic)?;
         return create_in(&mut client, args, &first.log(&args.at.topic, &logs)?.name);
     }
-    match create_in(&mut client, args, &args.at.topic) {
-        // An older broker takes only single partitions.
-        Err(Failure::Client(error)) if error.is(Code::BadName) => {
-            client.partitions(&args.at.topic)?.iter().try_for_each(|name| create_in(&mut client, args, name))
-        }
-        created => created,
-    }
+    create_in(&mut client, args, &args.at.topic)
 }
 
 fn create_in(
@@ -171,7 +165,7 @@ fn create_in(
     CreateArgs { group, from, flags, .. }: &CreateArgs,
     name: &str,
 ) -> Result<(), Failure> {
-    let (topic, start) = (Some(name), from.map_or(SeekTo::Start, |from| from.place));
+    let (topic, start) = (name, from.map_or(SeekTo::Start, |from| from.place));
     let words: Vec<(&str, &str)> = flags.words().filter(|(_, value)| *value != UNSET).collect();
     match client.create_queue(topic, group, start, &words) {
         Ok(true) => return say(format_args!("created work queue {group} of {name}")),
@@ -205,8 +199,8 @@ fn create_in(
 fn partitions_without(client: &mut Client, topic: &str, group: &str) -> Result<Vec<String>, Error> {
     let mut lacking = Vec::new();
     for partition in client.partitions(topic)? {
-        if partition != topic && client.queues(Some(&partition))?.iter().all(|queue| queue.group != group) {
-            lacking.push(partition);
+        if partition.name != topic && client.queues(&partition.name)?.iter().all(|queue| queue.group != group) {
+            lacking.push(partition.name);
         }
     }
     Ok(lacking)
@@ -219,30 +213,27 @@ pub(super) fn alter(args: &AlterArgs) -> Result<(), Failure> {
         return Err(Failure::Usage(format!("name a setting to change: {all}")));
     }
     let words: Vec<(&str, &str)> = flags.words().collect();
-    let mut client = at.connection.connect()?.with_partitions();
+    let mut client = at.connection.connect()?;
     hints::tell_if_without_queues(&mut client, "queue alter", &at.topic);
-    each_partition(&mut client, &at.topic, |client, name| client.configure(Some(name), group, &words))?;
+    client.configure(&at.topic, group, &words)?;
     say(format_args!("altered work queue {group} of {}", at.topic))
 }
 
 pub(super) fn extend(ExtendArgs { group, from, at }: &ExtendArgs) -> Result<(), Failure> {
-    if matches!(from, SeekTo::Offset(_)) {
+    if matches!(from, SeekTo::Position(_)) {
         return Err(Failure::Usage("--from: an offset is of one partition; write start, end or a time".into()));
     }
     crate::replay::check_start(*from).map_err(|what| Failure::Usage(format!("--from {what}")))?;
-    let (mut client, topic) = (at.connection.connect()?.with_partitions(), at.topic.as_str());
-    if !client.has_partitions()? {
-        return Err(Failure::Refused("the broker is older than this command, so upgrade it".into()));
-    }
+    let (mut client, topic) = (at.connection.connect()?, at.topic.as_str());
     // This refuses a misspelt name, which would become a new queue.
-    client.configure(Some(topic), group, &[])?;
-    client.extend_queue(Some(topic), group, *from)?;
+    client.configure(topic, group, &[])?;
+    client.extend_queue(topic, group, *from)?;
     say(format_args!("work queue {group} is in every partition of {topic}"))
 }
 
 pub(super) fn show(args: &ShowArgs) -> Result<(), Failure> {
     let ShowArgs { group, json, at } = args;
-    let held = at.connection.connect()?.with_partitions().configure(Some(&at.topic), group, &[])?;
+    let held = at.connection.connect()?.configure(&at.topic, group, &[])?;
     if *json {
         let typed = |value: String| value.parse::<u64>().map_or_else(|_| value.into(), Value::from);
         let settings: Map<_, _> = held.into_iter().map(|(name, value)| (name, typed(value))).collect();

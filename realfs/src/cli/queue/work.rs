@@ -124,11 +124,7 @@ fn connect(address: &str, options: &Options, shared: &Shared) -> Result<Client, 
                 }
                 thread::sleep(LOOK);
             }
-            connected => {
-                let mut client = connected?.with_causes().with_partitions();
-                client.enable_job_details();
-                return Ok(client);
-            }
+            connected => return Ok(connected?),
         }
     }
 }
@@ -188,7 +184,7 @@ pub(super) fn run(args: Args) -> i32 {
         Ok(executor) => executor,
         Err(failure) => return exit_code("queue work", Err(failure)),
     };
-    let worker = Worker::new(&args.at.connection.address, Some(&args.at.topic), &args.group)
+    let worker = Worker::new(&args.at.connection.address, &args.at.topic, &args.group)
         .concurrency(args.jobs.into())
         .on_notice(print_notice);
     let shared = Shared {
@@ -292,8 +288,6 @@ struct CommandPolicy<'a> {
     idle_since: Instant,
     /// The broker had no room, and that was reported already.
     was_full: bool,
-    /// The broker is too old to know the settings of a queue.
-    is_broker_old: bool,
     settings: Settings,
     /// When the settings were read. `None`: not since the start or the last error, so the queue may be missing.
     settings_read: Option<Instant>,
@@ -322,7 +316,7 @@ impl Policy for CommandPolicy<'_> {
         // If the queue is gone, the reservation says so.
         self.read_settings(client)?;
         self.shared.scope_check.call_once(|| first_use::warn_of_partial_queue(client, &at.topic, group));
-        if let Some(notice) = self.shared.damage.poll(client, self.topic(), group) {
+        if let Some(notice) = self.shared.damage.poll(client, &self.args.at.topic, group) {
             complain("queue work", notice);
         }
         let wait = wait.filter(|_| !self.is_limited).map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
@@ -375,8 +369,7 @@ impl Policy for CommandPolicy<'_> {
     fn give_back(&mut self, client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
         let FinishedJob { task, ending, .. } = self.run.as_ref().expect("the job has run");
         let verdict = ending.as_ref().ok().map(|ending| ending.verdict);
-        let release =
-            |delay| GiveBack { delay_ms: ms(delay), with_reason: !self.is_broker_old, kind: GiveBackKind::Release };
+        let release = |delay| GiveBack { delay_ms: ms(delay), kind: GiveBackKind::Release };
         match (verdict, &self.shared.executor) {
             (Some(Verdict::Postponed { delay }), _) => return Ok(release(delay)),
             // With a limit of 1 no job may run twice.
@@ -405,7 +398,7 @@ impl Policy for CommandPolicy<'_> {
             return Err(error);
         }
         let delay_ms = if is_delayed { ms(self.args.terms.delay(&self.settings, deliveries)) } else { 0 };
-        Ok(GiveBack { delay_ms, with_reason: !self.is_broker_old, kind })
+        Ok(GiveBack { delay_ms, kind })
     }
 
     /// A confirmation waits for room on the broker's disk, and any request for a broker that restarts. If the lease
@@ -478,7 +471,6 @@ impl<'a> CommandPolicy<'a> {
             is_limited: false,
             idle_since: Instant::now(),
             was_full: false,
-            is_broker_old: false,
             settings: Settings::default(),
             settings_read: None,
         }
@@ -493,7 +485,7 @@ impl<'a> CommandPolicy<'a> {
                 hints::tell_of_queues_elsewhere(client, "queue work", &at.topic, Some(group));
                 return Err(first_use::no_queue(client, &at.topic, group));
             }
-            let is_new = match client.create_queue(self.topic(), group, from.unwrap_or(SeekTo::Start), &[]) {
+            let is_new = match client.create_queue(&self.args.at.topic, group, from.unwrap_or(SeekTo::Start), &[]) {
                 // The queue would repeat work, and the broker says what to do.
                 Err(error) if error.is(Code::NoGroup) => return Err(Failure::Refused(error.to_string())),
                 is_new => is_new?,
@@ -524,10 +516,6 @@ impl<'a> CommandPolicy<'a> {
         }
         self.shared.pause(PAUSE, Shared::is_stopping);
         Ok(())
-    }
-
-    fn topic(&self) -> Option<&'a str> {
-        Some(&self.args.at.topic)
     }
 
     fn has_waited_enough(&self) -> bool {
@@ -570,13 +558,13 @@ impl<'a> CommandPolicy<'a> {
     }
 
     fn has_ready_jobs(&self, client: &mut Client) -> bool {
-        let queues = client.queues(self.topic()).unwrap_or_default();
+        let queues = client.queues(&self.args.at.topic).unwrap_or_default();
         queues.iter().any(|queue| queue.group == self.args.group && queue.ready > 0 && !queue.paused)
     }
 
     /// This is only for a hint, so an error is ignored.
     fn note_jobs_left(&self, client: &mut Client) {
-        let queues = client.queues(self.topic()).unwrap_or_default();
+        let queues = client.queues(&self.args.at.topic).unwrap_or_default();
         let delayed = queues.iter().filter(|queue| queue.group == self.args.group).map(|queue| queue.delayed).sum();
         self.shared.delayed.store(delayed, Ordering::Release);
         if queues.iter().any(|queue| queue.group == self.args.group && queue.paused) {
@@ -590,18 +578,11 @@ impl<'a> CommandPolicy<'a> {
 
     /// Reads the settings again if they are old. Returns whether the queue is missing.
     fn read_settings(&mut self, client: &mut Client) -> Result<bool, Error> {
-        if self.settings_read.is_some_and(|read| self.is_broker_old || read.elapsed() < SETTINGS_LAST) {
+        if self.settings_read.is_some_and(|read| read.elapsed() < SETTINGS_LAST) {
             return Ok(false);
         }
-        self.settings = match client.configure(self.topic(), &self.args.group, &[]) {
+        self.settings = match client.configure(&self.args.at.topic, &self.args.group, &[]) {
             Err(error) if error.is(Code::NoGroup) => return Ok(true),
-            Err(error) if error.is(Code::BadRequest) => {
-                self.is_broker_old = true;
-                if self.args.no_create && first_use::is_missing(client, &self.args.at.topic, &self.args.group)? {
-                    return Ok(true);
-                }
-                Settings::default()
-            }
             listed => Settings(listed?),
         };
         self.settings_read = Some(Instant::now());
@@ -650,8 +631,6 @@ impl<'a> CommandPolicy<'a> {
     /// Tries until the broker answers again, or a signal comes.
     fn connect_again(&mut self, client: &mut Client, error: &Error) {
         complain("queue work", format_args!("{error}; connecting again"));
-        // It may be upgraded.
-        self.is_broker_old = false;
         while !self.shared.is_stopping() {
             match client.ping() {
                 Err(Error::Connect { .. }) => thread::sleep(LOOK),
@@ -709,7 +688,7 @@ impl<'a> CommandPolicy<'a> {
 
     /// If the settings can't be read, the message counts as given back, which it is.
     fn max_deliveries_of_topic(&self, client: &mut Client) -> Option<u64> {
-        let settings = client.settings(self.topic()).ok()?;
+        let settings = client.settings(&self.args.at.topic).ok()?;
         settings.iter().find(|(name, ..)| name == "max-deliveries")?.1.parse().ok()
     }
 }

@@ -3,13 +3,12 @@
 use super::actions::Actions;
 use super::fields::Consumer;
 use super::pool::PooledConnection;
-use super::scope::{Scope, ScopeQuery};
 use crate::http::answer::{CompleteRequest, Refusal};
 use crate::http::{Gateway, body};
 use axum::extract::{FromRequestParts, Query};
+use hyper::StatusCode;
 use hyper::header::HeaderValue;
 use hyper::http::request::Parts;
-use hyper::{StatusCode, Uri};
 use percent_encoding::percent_decode_str;
 use plimsoll_client::wire::Id;
 use serde::de::DeserializeOwned;
@@ -20,7 +19,6 @@ use std::sync::Arc;
 pub(super) struct Call {
     pub(super) gateway: Arc<Gateway>,
     pub(super) asked: CompleteRequest,
-    uri: Uri,
     /// The parameters behind the `?`, with duplicates.
     parameters: Vec<(String, String)>,
     /// `Last-Event-ID`: a browser that follows a topic sends it when it connects again.
@@ -44,15 +42,7 @@ impl FromRequestParts<Arc<Gateway>> for Call {
             head.headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned());
         let idempotency_key =
             head.headers.get_all("idempotency-key").iter().map(text_of).collect::<Vec<_>>().join(", ");
-        Ok(Call {
-            gateway: gateway.clone(),
-            asked,
-            uri: head.uri.clone(),
-            parameters,
-            last_event,
-            idempotency_key,
-            names,
-        })
+        Ok(Call { gateway: gateway.clone(), asked, parameters, last_event, idempotency_key, names })
     }
 }
 
@@ -64,22 +54,13 @@ fn text_of(header: &HeaderValue) -> String {
 
 impl Call {
     /// The topic, which is the first name of every path that has one.
-    pub(super) fn topic(&self) -> Option<&str> {
-        self.names.first().map(String::as_str)
+    pub(super) fn topic(&self) -> &str {
+        &self.names[0]
     }
 
     /// The group or the work queue.
     pub(super) fn group(&self) -> &str {
         &self.names[1]
-    }
-
-    /// Whether the address asks for partitions. A position or a cursor does so too.
-    pub(super) fn scope(&self) -> Result<Scope, Refusal> {
-        let Ok(Query(query)) = Query::<ScopeQuery>::try_from_uri(&self.uri) else {
-            return Err(Refusal::invalid("partitions", "send it once, as true or false"));
-        };
-        let has_position = self.parameters.iter().any(|(name, _)| name == "position" || name == "cursor");
-        Ok(if query.partitions || has_position { Scope::Topic } else { Scope::OneLog })
     }
 
     /// The JSON object in the body.
@@ -106,6 +87,7 @@ impl Call {
     /// As [`Call::query`], but these parameters are texts, also if they have only digits.
     pub(super) fn query_with_texts<T: DeserializeOwned>(&self, texts: &[&str]) -> Result<T, Refusal> {
         let mut parameters = Map::new();
+        // The manual of 0.7.0 adds `partitions=true` to every request.
         for (name, value) in self.parameters.iter().filter(|(name, _)| name != "partitions") {
             // The sign of `+5` is decoded as a space.
             let number = value.strip_prefix(' ').unwrap_or(value).parse::<u64>().ok().map(Value::from);
@@ -141,64 +123,16 @@ impl Call {
 
     /// A connection to the broker on behalf of the caller.
     pub(super) async fn client(&self) -> Result<PooledConnection, Refusal> {
-        self.client_in(Scope::Topic).await
+        self.actions().client().await
     }
 
-    /// The same, with a choice of what the topic's name stands for.
-    pub(super) async fn client_in(&self, scope: Scope) -> Result<PooledConnection, Refusal> {
-        self.actions().client(scope).await
-    }
-
-    /// A connection that reads one log from an offset. If the caller has asked, its messages tell their partition.
-    pub(super) async fn log_reader(&self) -> Result<PooledConnection, Refusal> {
-        let needs_index = self.scope()? == Scope::Topic && self.names_later_partition().await?;
-        self.client_in(if needs_index { Scope::Topic } else { Scope::OneLog }).await
-    }
-
-    /// Whether the path names one partition other than 0. Only [`Scope::Topic`] tells that index with each message.
-    async fn names_later_partition(&self) -> Result<bool, Refusal> {
-        // No partition lacks the `#`, so other topics are spared the request.
-        let Some(name) = self.topic().filter(|name| name.contains('#')) else { return Ok(false) };
-        let logs = self.client().await?.partition_list(name).await.unwrap_or_default();
-        Ok(matches!(&logs[..], [log] if log.name == name && log.index > 0))
-    }
-
-    /// Whether a request in [`Scope::OneLog`] was refused because only the topic's partitions have logs.
-    async fn needs_partitions(&self, refusal: &Refusal) -> bool {
-        if !["BAD_NAME", "NO_TOPIC"].contains(&refusal.code.as_str()) {
-            return false;
-        }
-        let (Some(topic), Ok(mut client)) = (self.topic(), self.client().await) else { return false };
-        client
-            .partition_list(topic)
-            .await
-            .is_ok_and(|logs| !logs.is_empty() && logs.iter().all(|log| log.name != topic))
-    }
-
-    /// Gives such a refusal a cure in the terms of this API.
-    pub(super) async fn advise<T>(&self, result: Result<T, Refusal>, cure: &str) -> Result<T, Refusal> {
-        match result {
-            Err(refusal) if self.needs_partitions(&refusal).await => {
-                Err(Refusal { sentence: format!("topic {} has several partitions; {cure}", self.names[0]), ..refusal })
-            }
-            result => result,
-        }
-    }
-
-    /// Tells a caller who was refused for the lack of `partitions=true` to send it.
-    pub(super) async fn advise_to_ask<T>(&self, result: Result<T, impl Into<Refusal>>) -> Result<T, Refusal> {
-        let result = result.map_err(Into::into);
-        let cure = "add ?partitions=true to the address";
-        if self.scope()? == Scope::Topic { result } else { self.advise(result, cure).await }
+    pub(super) async fn log_client(&self) -> Result<PooledConnection, Refusal> {
+        self.actions().log_client().await
     }
 
     /// A connection for a consumer of this name.
     pub(super) async fn consumer(&self, name: &Consumer) -> Result<PooledConnection, Refusal> {
-        self.consumer_in(Scope::Topic, name).await
-    }
-
-    pub(super) async fn consumer_in(&self, scope: Scope, name: &Consumer) -> Result<PooledConnection, Refusal> {
-        self.actions().consumer(scope, &name.0).await
+        self.actions().consumer(&name.0).await
     }
 }
 

@@ -4,34 +4,15 @@ use super::call::Call;
 use super::deliver::Wanted;
 use super::fields::{Consumer, Destination, LeaseMs, Max, Offset, WaitMs, present};
 use super::form::Messages;
-use super::job_list::{self, JobList};
+use super::job_list::{self, JobList, ListedJob};
 use super::level::{Level, Strict};
 use super::openapi::Json;
-use super::position::{Position, Target, Targets};
-use super::scope::{Scope, ScopeQuery};
+use super::position::{Position, one_message, several_messages};
 use crate::http::answer::Refusal;
 use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-/// The same as the parameter `partitions`. Without either, a topic with several partitions is refused
-#[derive(Clone, Copy, Default, Deserialize, ToSchema)]
-#[schema(default = false)]
-struct AllPartitions(bool);
-
-impl AllPartitions {
-    fn scope(self, call: &Call) -> Result<Scope, Refusal> {
-        let of_address = call.scope()?;
-        Ok(if self.0 { Scope::Topic } else { of_address })
-    }
-}
-
-/// Tells a consumer that was refused for the lack of [`AllPartitions`] to send it.
-async fn advise<T>(call: &Call, scope: Scope, result: Result<T, Refusal>) -> Result<T, Refusal> {
-    let cure = r#"send "partitions": true, and name each message by its position"#;
-    if scope == Scope::Topic { result } else { call.advise(result, cure).await }
-}
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -44,8 +25,10 @@ struct Fetch {
     #[serde(default)]
     #[schema(default = 0)]
     wait_ms: WaitMs,
-    #[serde(default)]
-    partitions: AllPartitions,
+    /// Has no effect: a request always covers all partitions
+    #[serde(default, rename = "partitions")]
+    #[schema(deprecated)]
+    _partitions: bool,
     /// Acknowledge all messages up to this offset first
     ack: Option<Offset>,
     /// Acknowledge the messages of one partition up to this position first
@@ -53,21 +36,19 @@ struct Fetch {
 }
 
 /// Get the messages that the group has not acknowledged
-#[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/fetch", params(ScopeQuery), request_body = Fetch)]
+#[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/fetch", request_body = Fetch)]
 pub(super) async fn fetch(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
     call.refuse_in_query(&["ack", "ack_position"])?;
-    let Fetch { consumer, max, wait_ms, partitions, ack, ack_position } = call.body()?;
-    let scope = partitions.scope(&call)?;
-    if let Some(Position(position)) = ack_position {
-        call.consumer(&consumer).await?.ack_position(call.topic(), call.group(), position, Level::default().0).await?;
-    }
-    let mut client = call.consumer_in(scope, &consumer).await?;
+    let Fetch { consumer, max, wait_ms, ack, ack_position, .. } = call.body()?;
+    let mut done = Vec::from_iter(ack_position.map(|position| position.0));
     if let Some(Offset(offset)) = ack {
-        client.ack(call.topic(), call.group(), offset).await?;
+        done.push(one_message(&call, call.topic(), Some(offset), None, "").await?);
     }
-    let wanted = Wanted::OfGroup(call.group());
-    let answer = call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0), scope).await;
-    advise(&call, scope, answer).await
+    let mut client = call.consumer(&consumer).await?;
+    for last in done {
+        client.ack(call.topic(), call.group(), last, Level::default().0).await?;
+    }
+    call.gateway.room.answer(&mut client, call.topic(), &Wanted::OfGroup(call.group()), (max.0, wait_ms.0)).await
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -102,13 +83,9 @@ pub(super) struct Acked {
 pub(super) async fn ack(call: Call) -> Result<Json<Acked>, Refusal> {
     call.refuse_in_query(&["level", "strict"])?;
     let Ack { consumer, position, offset, level, .. } = call.body()?;
-    let target = Target::new(offset, position, "")?;
-    let mut client = call.consumer(&consumer).await?;
-    let (committed, reached) = match target {
-        Target::Offset(offset) => client.ack_at(call.topic(), call.group(), offset, level.0).await?,
-        Target::Position(position) => client.ack_position(call.topic(), call.group(), position, level.0).await?,
-    };
-    Ok(Json::new(&Acked { committed, level: Level(reached) }))
+    let last = one_message(&call, call.topic(), offset, position, "").await?;
+    let acknowledged = call.consumer(&consumer).await?.ack(call.topic(), call.group(), last, level.0).await?;
+    Ok(Json::new(&Acked { committed: acknowledged.committed, level: Level(acknowledged.level) }))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -123,35 +100,34 @@ struct Seek {
 pub(super) struct Committed {
     /// All messages below this offset are acknowledged, in the first partition in which the group was moved
     committed: u64,
-    /// With `partitions` or a position: the same for each partition in which it was moved
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    positions: Option<Vec<Position>>,
+    /// The same for each partition in which it was moved
+    positions: Vec<Position>,
 }
 
 /// Move a group to another place
-#[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/seek", params(ScopeQuery), request_body = Seek)]
+#[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/seek", request_body = Seek)]
 pub(super) async fn seek(call: Call) -> Result<Json<Committed>, Refusal> {
     let Seek { consumer, to } = call.body()?;
-    let (topic, group, scope) = (call.topic(), call.group(), call.scope()?);
     let to = match to {
+        Destination::Offset(offset) => {
+            SeekTo::Position(one_message(&call, call.topic(), Some(offset), None, "").await?)
+        }
+        Destination::Position(position) => SeekTo::Position(position.0),
         Destination::Start => SeekTo::Start,
         Destination::End => SeekTo::End,
-        Destination::Offset(offset) => SeekTo::Offset(offset),
         Destination::TimeMs(time_ms) => SeekTo::TimeMs(time_ms),
-        Destination::Position(Position(to)) => {
-            let committed = call.consumer(&consumer).await?.seek_position(topic, group, to).await?;
-            let positions = Some(vec![Position::new(to.partition, committed)]);
-            return Ok(Json::new(&Committed { committed, positions }));
-        }
     };
-    // The advice is for an error of the seek, and not for a wrong name of the consumer.
-    let moved = match call.actions().seek(scope, Some(&consumer.0), &call.names[0], group, to).await {
-        Err(refusal) if refusal.field.is_some() => return Err(refusal),
-        moved => call.advise_to_ask(moved).await?,
-    };
-    let positions = scope.show(moved.positions.into_iter().map(Position).collect());
-    Ok(Json::new(&Committed { committed: moved.committed, positions }))
+    let mut client = call.consumer(&consumer).await?;
+    let mut positions = client.seek(call.topic(), call.group(), to).await?;
+    // An offset does not tell its partition.
+    if let SeekTo::Position(requested) = to
+        && requested.is_bare()
+        && let [log] = &client.partitions(call.topic()).await?[..]
+    {
+        positions = positions.iter().map(|position| log.position(position.offset)).collect();
+    }
+    let committed = positions.first().map_or(0, |position| position.offset);
+    Ok(Json::new(&Committed { committed, positions: positions.into_iter().map(Position).collect() }))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -165,8 +141,10 @@ struct Reserve {
     #[serde(default)]
     #[schema(default = 0)]
     wait_ms: WaitMs,
-    #[serde(default)]
-    partitions: AllPartitions,
+    /// Has no effect: a request always covers all partitions
+    #[serde(default, rename = "partitions")]
+    #[schema(deprecated)]
+    _partitions: bool,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = LeaseMs)]
     lease_ms: Option<LeaseMs>,
@@ -184,15 +162,13 @@ fn one() -> Max {
 }
 
 /// Reserve messages that nobody else has
-#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", params(ScopeQuery), request_body = Reserve)]
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", request_body = Reserve)]
 pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
-    let Reserve { consumer, max, wait_ms, partitions, lease_ms, no_create, .. } = call.body()?;
-    let scope = partitions.scope(&call)?;
-    let mut client = call.consumer_in(scope, &consumer).await?;
+    let Reserve { consumer, max, wait_ms, lease_ms, no_create, .. } = call.body()?;
+    let mut client = call.consumer(&consumer).await?;
     client.introduce_worker(&WorkerTerms { creates_no_queue: no_create, ..WorkerTerms::default() });
     let wanted = Wanted::OfQueue(call.group(), lease_ms.map_or(0, |LeaseMs(lease_ms)| lease_ms));
-    let answer = call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0), scope).await;
-    advise(&call, scope, answer).await
+    call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0)).await
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -231,13 +207,10 @@ pub(super) struct Confirmed {
 pub(super) async fn confirm(call: Call) -> Result<Json<Confirmed>, Refusal> {
     call.refuse_in_query(&["level", "strict"])?;
     let Confirm { consumer, positions, offsets, level, .. } = call.body()?;
-    let targets = Targets::new(offsets, positions.as_deref(), "")?;
-    let mut client = call.consumer(&consumer).await?;
-    let reached = match &targets {
-        Targets::Offsets(offsets) => client.confirm_at(call.topic(), call.group(), offsets, level.0).await?,
-        Targets::Positions(jobs) => confirm_all_or_none(&call, &mut client, jobs, level.0).await?,
-    };
-    Ok(Json::new(&Confirmed { confirmed: targets.into_offsets(), positions, level: Level(reached) }))
+    let jobs = several_messages(&call, call.topic(), offsets.as_deref(), positions.as_deref(), "").await?;
+    let reached = confirm_all_or_none(&call, &mut *call.consumer(&consumer).await?, &jobs, level.0).await?;
+    let confirmed = jobs.iter().map(|job| job.offset).collect();
+    Ok(Json::new(&Confirmed { confirmed, positions, level: Level(reached) }))
 }
 
 /// A refusal must mean that nothing was done, so the jobs of several partitions need a transaction.
@@ -247,11 +220,11 @@ async fn confirm_all_or_none(
     jobs: &[client::Position],
     level: client::Level,
 ) -> Result<client::Level, Error> {
-    if jobs.iter().all(|job| job.partition == jobs[0].partition) {
-        return client.confirm_jobs(call.topic(), call.group(), jobs, level).await;
+    if jobs.iter().all(|job| job.with_offset(0) == jobs[0].with_offset(0)) {
+        return client.confirm(call.topic(), call.group(), jobs, level).await;
     }
     let mut transaction = Transaction::new();
-    transaction.confirm_jobs(call.topic(), call.group(), jobs);
+    transaction.confirm(call.topic(), call.group(), jobs);
     Ok(client.commit(level, &transaction).await?.level)
 }
 
@@ -290,19 +263,16 @@ pub(super) struct Aborted {
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/abort", request_body = Abort)]
 pub(super) async fn abort(call: Call) -> Result<Json<Aborted>, Refusal> {
     let Abort { consumer, position, offset, delay_ms, reason } = call.body()?;
-    let target = Target::new(offset, position, "")?;
+    let job = one_message(&call, call.topic(), offset, position, "").await?;
     let mut client = call.consumer(&consumer).await?;
     let reason = reason.unwrap_or_default();
-    match target {
-        Target::Position(job) => client.fail_job(call.topic(), call.group(), job, delay_ms, &reason).await,
-        Target::Offset(offset) if reason.is_empty() => client.abort(call.topic(), call.group(), offset, delay_ms).await,
-        Target::Offset(offset) => client.fail(call.topic(), call.group(), offset, delay_ms, &reason).await,
-    }
-    .map_err(|error| match error.known_cause() {
-        Some(Cause::DelayTooLong) => Refusal::of(&error).in_field("delay_ms"),
-        _ => Refusal::of(&error),
+    client.abort(call.topic(), call.group(), job, delay_ms, &reason).await.map_err(|error| {
+        match error.known_cause() {
+            Some(Cause::DelayTooLong) => Refusal::of(&error).in_field("delay_ms"),
+            _ => Refusal::of(&error),
+        }
     })?;
-    Ok(Json::new(&Aborted { aborted: target.offset(), position }))
+    Ok(Json::new(&Aborted { aborted: job.offset, position }))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -339,17 +309,14 @@ pub(super) struct Extended {
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/extend", request_body = Extend)]
 pub(super) async fn extend(call: Call) -> Result<Json<Extended>, Refusal> {
     let Extend { consumer, position, offset, lease_ms } = call.body()?;
-    let target = Target::new(offset, position, "")?;
+    let job = one_message(&call, call.topic(), offset, position, "").await?;
     let mut client = call.consumer(&consumer).await?;
     let lease_ms = match lease_ms {
         Some(LeaseMs(lease_ms)) => lease_ms,
         None => lease_of_queue(&call, &mut client).await?,
     };
-    match target {
-        Target::Offset(offset) => client.extend(call.topic(), call.group(), offset, lease_ms).await?,
-        Target::Position(job) => client.extend_job(call.topic(), call.group(), job, lease_ms).await?,
-    }
-    Ok(Json::new(&Extended { extended: target.offset(), position, lease_ms }))
+    client.extend(call.topic(), call.group(), job, lease_ms).await?;
+    Ok(Json::new(&Extended { extended: job.offset, position, lease_ms }))
 }
 
 async fn lease_of_queue(call: &Call, client: &mut AsyncClient) -> Result<u64, Error> {
@@ -366,14 +333,8 @@ pub(super) struct PendingMessages {
 #[derive(Serialize, ToSchema)]
 struct PendingMessage {
     offset: u64,
-    /// With `partitions`
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    partition: Option<u32>,
-    /// With `partitions`
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    position: Option<Position>,
+    partition: u32,
+    position: Position,
     /// The text that was given as its id
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -383,7 +344,7 @@ struct PendingMessage {
     state: State,
     consumer: Option<String>,
     left_ms: Option<u64>,
-    /// With `partitions`: how long its consumer has had it
+    /// How long its consumer has had it
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     running_ms: Option<u64>,
@@ -401,16 +362,10 @@ enum State {
 }
 
 /// List messages that were reserved and are not confirmed
-#[utoipa::path(
-    get,
-    path = "/v1/topics/{topic}/queues/{queue}/pending",
-    operation_id = "listPending",
-    params(JobList, ScopeQuery)
-)]
+#[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}/pending", operation_id = "listPending", params(JobList))]
 pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal> {
-    let scope = call.scope()?;
     let found = job_list::page::<PendingStatus>(&call).await?;
-    let pending = found.into_iter().map(|(partition, id_text, message)| {
+    let pending = found.into_iter().map(|ListedJob { position, id_text, job: message }| {
         let (state, consumer, left_ms) = match message.state {
             PendingState::Reserved { peer, left_ms, .. } => (State::Reserved, Some(peer), Some(left_ms)),
             PendingState::Ready { due_ms: 0 } => (State::Ready, None, None),
@@ -419,14 +374,14 @@ pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal
         };
         PendingMessage {
             offset: message.offset,
-            partition: scope.show(partition),
-            position: scope.show(Position::new(partition, message.offset)),
+            partition: position.partition,
+            position: Position(position),
             id_text,
             deliveries: message.deliveries.into(),
             state,
             consumer,
             left_ms,
-            running_ms: scope.show(message.running_ms).flatten(),
+            running_ms: message.running_ms,
             error: message.error,
         }
     });

@@ -1,6 +1,7 @@
 //! Where a reader without a group is in all logs of a topic. The client keeps it, as a text such as `2:17,0:5`.
 
 use super::openapi::schema;
+use super::position::OWN_DEAD_LETTERS;
 use crate::http::answer::Refusal;
 use hyper::StatusCode;
 use plimsoll_client::Partition;
@@ -76,7 +77,7 @@ impl fmt::Display for Cursor {
         let mut separator = "";
         for (id, next) in &self.0 {
             match id {
-                LogId::OwnDeadLetters => write!(f, "{separator}dead:{next}")?,
+                LogId::OwnDeadLetters => write!(f, "{separator}{OWN_DEAD_LETTERS}:{next}")?,
                 LogId::Partition(index) => write!(f, "{separator}{index}:{next}")?,
             }
             separator = ",";
@@ -100,7 +101,7 @@ impl FromStr for Cursor {
 
 fn parse_entry(text: &str) -> Option<(LogId, u64)> {
     let (id, next) = text.split_once(':')?;
-    let id = if id == "dead" { LogId::OwnDeadLetters } else { LogId::Partition(id.parse().ok()?) };
+    let id = if id == OWN_DEAD_LETTERS { LogId::OwnDeadLetters } else { LogId::Partition(id.parse().ok()?) };
     Some((id, next.parse().ok()?))
 }
 

@@ -4,10 +4,9 @@ use super::cursor::{Cursor, LogCursor};
 use super::form::{Messages, Page};
 use super::openapi::Json;
 use super::position::Position;
-use super::scope::Scope;
 use crate::http::answer::Refusal;
 use hyper::body::Bytes;
-use plimsoll_client::{AsyncClient, Batch, Code, Delivered, Error, Failed};
+use plimsoll_client::{self as client, AsyncClient, Batch, Code, Delivered, Error, Failed, FailedPage};
 use serde::Serialize;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -45,15 +44,15 @@ impl Wanted<'_> {
     async fn ask<'a>(
         &self,
         client: &'a mut AsyncClient,
-        topic: Option<&str>,
+        topic: &str,
         max: u64,
         wait_ms: u64,
     ) -> Result<Batch<'a>, Error> {
         match *self {
-            Wanted::From(offset) => client.read_wait(topic, offset, max, wait_ms, true).await,
+            Wanted::From(offset) => client.read(topic, client::Position::bare(offset), max, wait_ms, true).await,
             Wanted::OfGroup(group) => client.fetch(topic, group, max, wait_ms, true).await,
             Wanted::OfQueue(queue, lease_ms) => client.reserve(topic, queue, max, wait_ms, lease_ms, true).await,
-            Wanted::Failed(which, offset) => client.failed(topic, &which, offset, max).await,
+            Wanted::Failed(which, offset) => client.failed(topic, &which, FailedPage::new(offset, max)).await,
         }
     }
 }
@@ -76,7 +75,7 @@ impl Room {
     pub(super) async fn deliver(
         &self,
         client: &mut AsyncClient,
-        topic: Option<&str>,
+        topic: &str,
         wanted: &Wanted<'_>,
         (max, wait_ms): (u64, u64),
         write: impl Fn(Batch<'_>) -> Vec<u8>,
@@ -98,17 +97,16 @@ impl Room {
     pub(super) async fn answer(
         &self,
         client: &mut AsyncClient,
-        topic: Option<&str>,
+        topic: &str,
         wanted: &Wanted<'_>,
         limits: (u64, u64),
-        scope: Scope,
     ) -> Result<Json<Messages<'static>>, Refusal> {
         let write = |batch: Batch<'_>| {
-            let mut messages = Messages::new(batch, scope, matches!(wanted, Wanted::Failed(..)));
-            if scope == Scope::Topic && matches!(wanted, Wanted::OfGroup(_)) {
+            let mut messages = Messages::new(batch, matches!(wanted, Wanted::Failed(..)));
+            if matches!(wanted, Wanted::OfGroup(_)) {
                 messages.last = batch.last_position().map(Position);
             }
-            if scope == Scope::Topic && matches!(wanted, Wanted::OfGroup(_) | Wanted::OfQueue(..)) {
+            if matches!(wanted, Wanted::OfGroup(_) | Wanted::OfQueue(..)) {
                 messages.log = batch.log();
             }
             json_line(&messages)
@@ -137,16 +135,17 @@ impl Room {
             }
             let reply = match failed {
                 Some(which) => {
-                    client.failed_in_own_log(log.name.strip_suffix(".dead"), which, log.next, left, false).await
+                    let topic = log.name.strip_suffix(".dead").unwrap_or(&log.name);
+                    client.failed(topic, which, FailedPage { own_log: true, ..FailedPage::new(log.next, left) }).await
                 }
-                None => client.read(Some(&log.name), log.next, left, true).await,
+                None => client.read(&log.name, client::Position::bare(log.next), left, 0, true).await,
             };
             let batch = match reply {
                 // A queue can exist in only some partitions.
                 Err(error) if error.is(Code::NoGroup) => continue,
                 reply => reply?,
             };
-            page.append(Messages::new(batch, Scope::Topic, failed.is_some()));
+            page.append(Messages::new(batch, failed.is_some()));
             if let Some(next) = behind(batch) {
                 page.cursor.advance(log.id, next);
             }

@@ -7,13 +7,12 @@ use super::deliver::Wanted;
 use super::fields::{Max, Offset, Whole, only_field, present};
 use super::form::Messages;
 use super::openapi::{Json, reference, schema};
-use super::position::{Position, Targets};
-use super::scope::{Scope, ScopeQuery};
+use super::position::{Position, check_takes_offsets, several_messages};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object};
 use crate::json::Payload;
 use hyper::StatusCode;
-use plimsoll_client::{Code, Failed};
+use plimsoll_client::{self as client, Code, Failed, FailedPage};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -44,28 +43,21 @@ struct List {
 }
 
 /// List the dead letters of a work queue that were neither retried nor discarded
-#[utoipa::path(
-    get,
-    path = "/v1/topics/{topic}/queues/{queue}/failed",
-    operation_id = "listFailed",
-    params(List, ScopeQuery)
-)]
+#[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}/failed", operation_id = "listFailed", params(List))]
 pub(super) async fn list(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
     let List { offset, cursor, max, key, text } = call.query_from(&["key", "text"])?;
     let (key, text) = (key.as_deref().map(str::as_bytes), text.as_deref().map(str::as_bytes));
     let which = Failed { key, text, ..Failed::of(call.group()) };
-    let scope = call.scope()?;
-    if scope == Scope::OneLog || offset.is_some() {
-        let mut client = call.log_reader().await?;
-        let wanted = Wanted::Failed(which, offset.unwrap_or(0));
-        let answer = call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, 0), scope).await;
-        return call.advise(answer, "list it with ?cursor=start, and no offset").await;
+    let mut client = call.client().await?;
+    if let Some(offset) = offset {
+        check_takes_offsets(&mut client, call.topic(), "list it with ?cursor=start, and no offset").await?;
+        return call.gateway.room.answer(&mut client, call.topic(), &Wanted::Failed(which, offset), (max.0, 0)).await;
     }
-    let (mut client, cursor) = (call.client().await?, cursor.unwrap_or_default());
+    let cursor = cursor.unwrap_or_default();
     // This lists nothing, but refuses a wrong topic or queue even if there are no dead letters.
-    client.failed(call.topic(), &which, body::INTEGER_MAX as u64, 1).await?;
+    client.failed(call.topic(), &which, FailedPage::new(body::INTEGER_MAX as u64, 1)).await?;
     let dead = format!("{}.dead", call.names[0]);
-    let logs = match client.partition_list(&dead).await {
+    let logs = match client.partitions(&dead).await {
         Err(error) if error.is(Code::NoTopic) => Vec::new(),
         logs => cursor.turns(&dead, logs?)?,
     };
@@ -149,30 +141,24 @@ impl Choice {
         Failed { key, text, ..Failed::of(call.group()) }
     }
 
-    /// `None` for a search.
-    fn targets(&self) -> Result<Option<Targets>, Refusal> {
+    /// The letters that it names. `None` for a search.
+    async fn named(&self, call: &Call) -> Result<Option<Vec<client::Position>>, Refusal> {
+        if let Some(id) = &self.id {
+            let jobs = call.client().await?.failed_jobs_with_id(call.topic(), Some(call.group()), id).await?;
+            if jobs.is_empty() {
+                return Err(Refusal::new(StatusCode::NOT_FOUND, "no failed job of this work queue has that id"));
+            }
+            return Ok(Some(jobs));
+        }
         if self.offsets.is_none() && self.positions.is_none() {
             return Ok(None);
         }
-        let offsets = self.offsets.as_ref().map(|offsets| offsets.iter().map(|offset| offset.0).collect());
-        Targets::new(offsets, self.positions.as_deref(), "").map(Some)
-    }
-
-    /// Fails unless every letter that was named is among the `count` that were `done`. A search may find nothing.
-    fn check(&self, count: u64, done: &str) -> Result<(), Refusal> {
-        let (named, field) = match self.targets()? {
-            None => return Ok(()),
-            Some(Targets::Offsets(offsets)) => (BTreeSet::from_iter(offsets).len() as u64, "offsets"),
-            Some(Targets::Positions(jobs)) => (BTreeSet::from_iter(jobs).len() as u64, "positions"),
-        };
-        if count >= named {
-            return Ok(());
+        let offsets = self.offsets.as_ref().map(|offsets| Vec::from_iter(offsets.iter().map(|offset| offset.0)));
+        let named = several_messages(call, call.topic(), offsets.as_deref(), self.positions.as_deref(), "").await?;
+        if offsets.is_some() {
+            check_takes_offsets(&mut *call.client().await?, call.topic(), USE_POSITIONS).await?;
         }
-        let status = if count == 0 { StatusCode::NOT_FOUND } else { StatusCode::CONFLICT };
-        let rest = "the rest is dealt with already, or is no such dead letter of this queue";
-        let sentence =
-            format!("{done} {count} of the {named} named: {rest}; take {field} from the list of failed messages");
-        Err(Refusal::new(status, &sentence))
+        Ok(Some(named))
     }
 }
 
@@ -200,20 +186,21 @@ pub(super) async fn discard(call: Call) -> Result<Json<Discarded>, Refusal> {
     Ok(Json::new(&Discarded { discarded: settle(&call, Settlement::Discard, "discarded").await? }))
 }
 
-/// `done` is the word for it in an error.
+/// Fails unless it deals with every letter that is named. A search may find nothing. `done` is the word for it in an
+/// error.
 async fn settle(call: &Call, settlement: Settlement, done: &str) -> Result<u64, Refusal> {
-    let mut choice = Choice::of(call)?;
-    if let Some(id) = &choice.id {
-        let jobs = call.client().await?.failed_jobs_with_id(call.topic(), Some(call.group()), id).await?;
-        if jobs.is_empty() {
-            return Err(Refusal::new(StatusCode::NOT_FOUND, "no failed job of this work queue has that id"));
-        }
-        choice.positions = Some(jobs.into_iter().map(Position).collect());
+    let choice = Choice::of(call)?;
+    let only = choice.named(call).await?;
+    let mut client = call.client().await?;
+    let count = settlement.apply(&mut client, call.topic(), &choice.filter(call), only.as_deref()).await?;
+    let named = BTreeSet::from_iter(only.unwrap_or_default()).len() as u64;
+    if count >= named {
+        return Ok(count);
     }
-    let (which, only) = (choice.filter(call), choice.targets()?);
-    let scope = if matches!(only, Some(Targets::Offsets(_))) { Scope::OneLog } else { Scope::Topic };
-    let count = call.actions().settle_failed(settlement, scope, &call.names[0], &which, only.as_ref()).await;
-    let count = if scope == Scope::OneLog { call.advise(count, USE_POSITIONS).await? } else { count? };
-    choice.check(count, done)?;
-    Ok(count)
+    let status = if count == 0 { StatusCode::NOT_FOUND } else { StatusCode::CONFLICT };
+    let field = if choice.offsets.is_some() { "offsets" } else { "positions" };
+    let rest = "the rest is dealt with already, or is no such dead letter of this queue";
+    let sentence =
+        format!("{done} {count} of the {named} named: {rest}; take {field} from the list of failed messages");
+    Err(Refusal::new(status, &sentence))
 }

@@ -4,6 +4,7 @@ use super::openapi::{NAME, reference, schema};
 use super::position::Position;
 use crate::http::body::{INTEGER_MAX, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
+use crate::single_log;
 use plimsoll_client::SeekTo;
 use plimsoll_core::settings::{SETTINGS, Setting};
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -109,7 +110,7 @@ impl From<Place> for SeekTo {
         match place {
             Place::Start => SeekTo::Start,
             Place::End => SeekTo::End,
-            Place::Offset(offset) => SeekTo::Offset(offset),
+            Place::Offset(offset) => single_log::at_offset(offset),
             Place::TimeMs(time_ms) => SeekTo::TimeMs(time_ms),
         }
     }

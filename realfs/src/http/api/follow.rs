@@ -1,8 +1,8 @@
 //! Follows a topic with server-sent events: an event for each message, as long as the client reads them.
 //!
-//! The id of an event is the offset of its message, or the cursor after it. A browser that has lost its connection
-//! sends the last id, and continues there. A slow client gets the next messages when it has taken those before, so it
-//! takes no more memory than another one.
+//! The id of an event is the cursor after its message, or its offset if the client has begun at an offset. A browser
+//! that has lost its connection sends the last id, and continues there. A slow client gets the next messages when it
+//! has taken those before, so it takes no more memory than another one.
 
 use super::call::Call;
 use super::cursor::{Cursor, LogCursor, LogId};
@@ -11,8 +11,8 @@ use super::fields::{Offset, integer};
 use super::form::{Gap, JsonMessage};
 use super::openapi::{Events, reference, schema};
 use super::pool::PooledConnection;
-use super::read::{end_of, find_in_all, ready_logs};
-use super::scope::{Scope, ScopeQuery};
+use super::position::check_takes_offsets;
+use super::read::{find_in_all, ready_logs};
 use crate::http::answer::Refusal;
 use crate::http::body::INTEGER_MAX;
 use axum::body::Body;
@@ -54,9 +54,9 @@ impl Followers {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct Place {
-    /// The first offset, in a topic with one partition. Default: after the last durable message
+    /// The first offset, in a topic with one partition
     offset: Option<Offset>,
-    /// Instead of an offset: follow all partitions from here on
+    /// Instead of an offset: follow all partitions from here on. Default: after the last durable messages
     #[param(value_type = Cursor, required = false)]
     cursor: Option<Cursor>,
 }
@@ -94,7 +94,7 @@ impl Next {
 }
 
 /// Follow a topic: a server-sent event for each message
-#[utoipa::path(get, path = "/v1/topics/{topic}/events", params(Place, ScopeQuery, (
+#[utoipa::path(get, path = "/v1/topics/{topic}/events", params(Place, (
     "Last-Event-ID" = Option<Next>, Header, nullable = false,
     description = "The id of the last event that was received. Browsers send it by themselves"
 )))]
@@ -110,18 +110,13 @@ pub(super) async fn follow(call: Call) -> Result<Events, Refusal> {
     let (start, next) = match requested {
         Some(next) => (None, next),
         None => {
-            let end = end_of_topic(&call).await?;
-            (Some(start_event(&end)), end)
+            let end = find_in_all(&call, None).await?.cursor;
+            (Some(start_event(&end)), Next::Cursor(end))
         }
     };
-    let (client, scope) = match next {
-        Next::Offset(_) => (call.log_reader().await?, call.scope()?),
-        Next::Cursor(_) => (call.client().await?, Scope::Topic),
-    };
-    let mut follower = Follower { client, scope, next, max: FIRST };
+    let mut follower = Follower { client: call.client().await?, next, max: FIRST };
     // If the topic can't be read, the answer is an error, and not a stream that ends.
-    let first = follower.read_on(&call, 0).await;
-    let mut some = call.advise(first, "follow it with a cursor instead of an offset").await?;
+    let mut some = follower.read_on(&call, 0).await?;
     let (mut sender, body) = Channel::<Bytes>::new(1);
     tokio::spawn(async move {
         let _place = place;
@@ -143,27 +138,14 @@ pub(super) async fn follow(call: Call) -> Result<Events, Refusal> {
     Ok(Events(Body::new(body)))
 }
 
-async fn end_of_topic(call: &Call) -> Result<Next, Refusal> {
-    if call.scope()? == Scope::Topic {
-        return Ok(Next::Cursor(find_in_all(call, None).await?.cursor));
-    }
-    let end = end_of(&mut *call.client_in(Scope::OneLog).await?, call.topic()).await;
-    Ok(Next::Offset(call.advise_to_ask(end).await?))
-}
-
 /// Gives an id to a client that has named no offset. Without one it would reconnect at the new end of the topic, and skip messages.
 /// The event has data because some clients ignore the id of an event without any.
-fn start_event(next: &Next) -> Vec<u8> {
-    let data = match next {
-        Next::Offset(offset) => json!({ "next": offset }),
-        Next::Cursor(cursor) => json!({ "cursor": cursor }),
-    };
-    event("start", Some(next), &data)
+fn start_event(cursor: &Cursor) -> Vec<u8> {
+    event("start", Some(&Next::Cursor(cursor.clone())), &json!({ "cursor": cursor }))
 }
 
 struct Follower {
     client: PooledConnection,
-    scope: Scope,
     next: Next,
     /// How many messages to read next time.
     max: u64,
@@ -172,9 +154,12 @@ struct Follower {
 impl Follower {
     /// The next events, which are all of one partition.
     async fn read_on(&mut self, call: &Call, wait_ms: u64) -> Result<Bytes, Refusal> {
-        let topic = &call.names[0];
+        let topic = call.topic();
         let (log, wait_ms) = match &self.next {
-            Next::Offset(next) => (LogCursor { id: LogId::Partition(0), name: topic.clone(), next: *next }, wait_ms),
+            Next::Offset(next) => {
+                check_takes_offsets(&mut self.client, topic, "follow it with a cursor instead of an offset").await?;
+                (LogCursor { id: LogId::Partition(0), name: topic.to_owned(), next: *next }, wait_ms)
+            }
             Next::Cursor(cursor) => {
                 match ready_logs(&call.gateway.room, &mut self.client, topic, cursor, wait_ms).await?.into_iter().next()
                 {
@@ -183,9 +168,9 @@ impl Follower {
                 }
             }
         };
-        let write = |batch: Batch<'_>| events(batch, log.id, self.scope, self.next.clone());
+        let write = |batch: Batch<'_>| events(batch, log.id, self.next.clone());
         let (wanted, limits) = (Wanted::From(log.next), (self.max, wait_ms));
-        let (bytes, end) = call.gateway.room.deliver(&mut self.client, Some(&log.name), &wanted, limits, write).await?;
+        let (bytes, end) = call.gateway.room.deliver(&mut self.client, &log.name, &wanted, limits, write).await?;
         let end = end.unwrap_or(log.next);
         self.next.advance(log.id, end);
         // The next messages are probably as large as the last ones.
@@ -196,7 +181,7 @@ impl Follower {
 }
 
 /// An event for each message and each gap.
-fn events(batch: Batch<'_>, log: LogId, scope: Scope, mut after: Next) -> Vec<u8> {
+fn events(batch: Batch<'_>, log: LogId, mut after: Next) -> Vec<u8> {
     if batch.is_empty() {
         return NO_MESSAGE.to_vec();
     }
@@ -205,11 +190,11 @@ fn events(batch: Batch<'_>, log: LogId, scope: Scope, mut after: Next) -> Vec<u8
         match delivered {
             Delivered::Message(message) => {
                 after.advance(log, message.offset + 1);
-                bytes.extend(event("message", Some(&after), &JsonMessage::new(&message, scope)));
+                bytes.extend(event("message", Some(&after), &JsonMessage::new(&message)));
             }
             Delivered::Gap { first, next } => {
                 after.advance(log, next);
-                let gap = Gap { first, next, partition: scope.show(batch.partition()) };
+                let gap = Gap { first, next, partition: batch.partition() };
                 bytes.extend(event("gap", Some(&after), &gap));
             }
         }

@@ -2,7 +2,6 @@
 
 use super::cursor::Cursor;
 use super::position::Position;
-use super::scope::Scope;
 use crate::json::{Nulls, Shown};
 use plimsoll_client::{Batch, Delivered, Message};
 use serde::Serialize;
@@ -14,14 +13,9 @@ use utoipa::ToSchema;
 #[schema(as = DeliveredMessage)]
 pub(super) struct JsonMessage<'a> {
     offset: u64,
-    /// With `partitions`
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    partition: Option<u32>,
-    /// With `partitions`: its name in requests. Among failed jobs it is the job's, and `offset` the dead letter's
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    position: Option<Position>,
+    partition: u32,
+    /// Its name in requests. Among failed jobs it is the job's, and `offset` the dead letter's
+    position: Position,
     /// When the broker accepted it
     #[schema(required = true, nullable = false)]
     time_ms: Option<i64>,
@@ -51,11 +45,11 @@ pub(super) struct JsonMessage<'a> {
 }
 
 impl<'a> JsonMessage<'a> {
-    pub(super) fn new(message: &Message<'a>, scope: Scope) -> JsonMessage<'a> {
+    pub(super) fn new(message: &Message<'a>) -> JsonMessage<'a> {
         JsonMessage {
             offset: message.offset,
-            partition: scope.show(message.partition),
-            position: scope.show(Position(message.position())),
+            partition: message.partition,
+            position: Position(message.position()),
             time_ms: message.time_ms(),
             value: Shown::new(message.value.into()),
             key: message.key().map(Shown::new),
@@ -73,10 +67,7 @@ impl<'a> JsonMessage<'a> {
 pub(super) struct Gap {
     pub(super) first: u64,
     pub(super) next: u64,
-    /// With `partitions`
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub(super) partition: Option<u32>,
+    pub(super) partition: u32,
 }
 
 #[derive(Serialize, ToSchema, Default)]
@@ -85,11 +76,11 @@ pub(super) struct Messages<'a> {
     /// Messages that were removed before you read them
     #[serde(skip_serializing_if = "Vec::is_empty")]
     gaps: Vec<Gap>,
-    /// Of a fetch with `partitions`: what to acknowledge when all of this answer is done
+    /// Of a fetch: what to acknowledge when all of this answer is done
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub(super) last: Option<Position>,
-    /// Of a fetch or reserve with `partitions`: the name of the partition. As a topic, it takes these offsets
+    /// Of a fetch or reserve: the name of the partition. As a topic, it takes these offsets
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub(super) log: Option<&'a str>,
@@ -101,20 +92,18 @@ pub(super) struct Messages<'a> {
 
 impl<'a> Messages<'a> {
     /// With `are_failed`, the messages are dead letters, and get the names of their jobs.
-    pub(super) fn new(batch: Batch<'a>, scope: Scope, are_failed: bool) -> Messages<'a> {
+    pub(super) fn new(batch: Batch<'a>, are_failed: bool) -> Messages<'a> {
         let mut found = Messages::default();
         for delivered in batch.iter() {
             match delivered {
                 Delivered::Message(message) => {
-                    let mut shown = JsonMessage::new(&message, scope);
+                    let mut shown = JsonMessage::new(&message);
                     if are_failed && let Some(job) = message.failed_job() {
-                        shown.position = scope.show(Position(job));
+                        shown.position = Position(job);
                     }
                     found.messages.push(shown);
                 }
-                Delivered::Gap { first, next } => {
-                    found.gaps.push(Gap { first, next, partition: scope.show(batch.partition()) })
-                }
+                Delivered::Gap { first, next } => found.gaps.push(Gap { first, next, partition: batch.partition() }),
             }
         }
         found

@@ -2,7 +2,6 @@
 
 use super::call::Call;
 use super::openapi::Json;
-use super::scope::{Scope, ScopeQuery};
 use super::topics::Deleted;
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
@@ -27,8 +26,7 @@ struct Group {
     held: bool,
     /// In any partition
     paused: bool,
-    /// With `partitions`: the partitions that have the group
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The partitions that have the group
     partitions: Vec<GroupPartition>,
 }
 
@@ -40,14 +38,14 @@ struct GroupPartition {
 }
 
 impl Group {
-    fn add(&mut self, status: GroupStatus, scope: Scope) {
+    fn add(&mut self, status: GroupStatus) {
         let GroupStatus { group, partition, committed, lag, held, paused, .. } = status;
         self.name = group;
         self.committed += committed;
         self.lag += lag;
         self.held |= held;
         self.paused |= paused;
-        self.partitions.extend(scope.show(GroupPartition { partition, committed, lag }));
+        self.partitions.push(GroupPartition { partition, committed, lag });
     }
 }
 
@@ -66,13 +64,12 @@ struct Queue {
     damaged: u64,
     /// In any partition
     paused: bool,
-    /// With `partitions`: the partitions that have the queue. The counts are their sums
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The partitions that have the queue. The counts are their sums
     partitions: Vec<u32>,
 }
 
 impl Queue {
-    fn add(&mut self, status: QueueStatus, scope: Scope) {
+    fn add(&mut self, status: QueueStatus) {
         self.name = status.group;
         self.ready += status.ready;
         self.reserved += status.reserved;
@@ -82,22 +79,21 @@ impl Queue {
         self.dying += status.dying;
         self.damaged += status.damaged;
         self.paused |= status.paused;
-        self.partitions.extend(scope.show(status.partition));
+        self.partitions.push(status.partition);
     }
 }
 
 /// List the groups and work queues of a topic
-#[utoipa::path(get, path = "/v1/topics/{topic}/groups", operation_id = "listGroups", params(ScopeQuery))]
+#[utoipa::path(get, path = "/v1/topics/{topic}/groups", operation_id = "listGroups")]
 pub(super) async fn list(call: Call) -> Result<Json<Groups>, Refusal> {
-    let scope = call.scope()?;
-    let mut client = call.client_in(scope).await?;
+    let mut client = call.client().await?;
     let mut groups: BTreeMap<String, Group> = BTreeMap::new();
-    for status in call.advise_to_ask(client.groups(call.topic()).await).await? {
-        groups.entry(status.group.clone()).or_default().add(status, scope);
+    for status in client.groups(call.topic()).await? {
+        groups.entry(status.group.clone()).or_default().add(status);
     }
     let mut queues: BTreeMap<String, Queue> = BTreeMap::new();
     for status in client.queues(call.topic()).await? {
-        queues.entry(status.group.clone()).or_default().add(status, scope);
+        queues.entry(status.group.clone()).or_default().add(status);
     }
     Ok(Json::new(&Groups { groups: groups.into_values().collect(), queues: queues.into_values().collect() }))
 }
@@ -124,14 +120,13 @@ pub(super) struct AlteredGroup {
 )]
 pub(super) async fn alter(call: Call) -> Result<Json<AlteredGroup>, Refusal> {
     let Object(AlterGroup { paused }) = call.body()?;
-    call.actions().set_paused(&call.names[0], call.group(), paused).await?;
+    call.actions().set_paused(call.topic(), call.group(), paused).await?;
     Ok(Json::new(&AlteredGroup { name: call.group().to_owned(), paused }))
 }
 
 /// Delete a group or a work queue
-#[utoipa::path(delete, path = "/v1/topics/{topic}/groups/{group}", operation_id = "deleteGroup", params(ScopeQuery))]
+#[utoipa::path(delete, path = "/v1/topics/{topic}/groups/{group}", operation_id = "deleteGroup")]
 pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, Refusal> {
-    let deleted = call.actions().delete(call.scope()?, &call.names[0], Some(call.group())).await;
-    call.advise_to_ask(deleted).await?;
+    call.client().await?.delete_group(call.topic(), call.group()).await?;
     Ok(Json::new(&Deleted { deleted: call.group().to_owned() }))
 }

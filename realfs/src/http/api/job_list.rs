@@ -2,10 +2,9 @@
 
 use super::call::Call;
 use super::fields::{Max, Offset};
-use super::position::Position;
-use super::scope::Scope;
+use super::position::{Position, check_takes_offsets};
 use crate::http::answer::Refusal;
-use plimsoll_client::{AsyncClient, Code, Error, PendingStatus, Waiting};
+use plimsoll_client::{self as client, AsyncClient, Code, Error, PendingStatus, Waiting};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -41,8 +40,7 @@ impl Listed for PendingStatus {
     }
 
     async fn list(client: &mut AsyncClient, log: &str, queue: &str, from: u64, max: u64) -> Result<Vec<Self>, Error> {
-        client.enable_run_times();
-        client.pending(Some(log), queue, from, max).await
+        client.pending(log, queue, from, max).await
     }
 }
 
@@ -52,31 +50,40 @@ impl Listed for Waiting {
     }
 
     async fn list(client: &mut AsyncClient, log: &str, queue: &str, from: u64, max: u64) -> Result<Vec<Self>, Error> {
-        client.scheduled(Some(log), queue, from, max).await
+        client.scheduled(log, queue, from, max).await
     }
 }
 
-/// The jobs that a request asks for, each with its partition and the text of its id.
-pub(super) async fn page<T: Listed>(call: &Call) -> Result<Vec<(u32, Option<String>, T)>, Refusal> {
-    let jobs = page_without_ids::<T>(call).await?;
-    let name = |(partition, job): &(u32, T)| Position::new(*partition, job.offset()).0;
-    let names = Vec::from_iter(jobs.iter().map(name));
-    let mut ids = call.client_in(Scope::OneLog).await?.id_texts(call.topic(), &names).await?;
-    Ok(jobs.into_iter().map(|job| (job.0, ids.remove(&name(&job)), job.1)).collect())
+/// An entry of a list.
+pub(super) struct ListedJob<T> {
+    pub(super) position: client::Position,
+    pub(super) id_text: Option<String>,
+    pub(super) job: T,
 }
 
-async fn page_without_ids<T: Listed>(call: &Call) -> Result<Vec<(u32, T)>, Refusal> {
+/// The jobs that a request asks for.
+pub(super) async fn page<T: Listed>(call: &Call) -> Result<Vec<ListedJob<T>>, Refusal> {
+    let mut jobs = page_without_ids::<T>(call).await?;
+    let positions = Vec::from_iter(jobs.iter().map(|job| job.position));
+    let mut ids = call.log_client().await?.id_texts(call.topic(), &positions).await?;
+    for job in &mut jobs {
+        job.id_text = ids.remove(&client::Position::new(job.position.partition, job.position.offset));
+    }
+    Ok(jobs)
+}
+
+async fn page_without_ids<T: Listed>(call: &Call) -> Result<Vec<ListedJob<T>>, Refusal> {
     let JobList { offset, position, max } = call.query_from(&[])?;
-    let (mut client, topic) = (call.client_in(Scope::OneLog).await?, &call.names[0]);
-    let scope = call.scope()?;
-    let logs = if scope == Scope::Topic { client.partition_list(topic).await? } else { Vec::new() };
-    if scope == Scope::OneLog || offset.is_some() {
-        let listed = T::list(&mut client, topic, call.group(), offset.unwrap_or(0), max.0).await;
-        let jobs = call.advise(listed.map_err(Refusal::from), "list it with ?position=0:0, and no offset").await?;
-        let partition = logs.first().map_or(0, |log| log.index);
-        return Ok(jobs.into_iter().map(|job| (partition, job)).collect());
+    let (mut client, topic) = (call.log_client().await?, call.topic());
+    let logs = client.partitions(topic).await?;
+    if offset.is_some() {
+        check_takes_offsets(&mut client, topic, "list it with ?position=0:0, and no offset").await?;
     }
-    let Position(first) = position.unwrap_or(Position::new(0, 0));
+    let first = match (offset.zip(logs.first()), position) {
+        (Some((offset, log)), _) => log.position(offset),
+        (None, Some(Position(position))) => position,
+        (None, None) => client::Position::new(0, 0),
+    };
     let (mut jobs, mut has_queue, mut no_queue) = (Vec::new(), false, None);
     for log in logs.iter().filter(|log| log.index >= first.partition) {
         let left = max.0.min(JOBS_MAX).saturating_sub(jobs.len() as u64);
@@ -88,7 +95,9 @@ async fn page_without_ids<T: Listed>(call: &Call) -> Result<Vec<(u32, T)>, Refus
             // A queue can exist in only some partitions.
             Err(error) if error.is(Code::NoGroup) => no_queue = no_queue.or(Some(error)),
             listed => {
-                jobs.extend(listed?.into_iter().map(|job| (log.index, job)));
+                for job in listed? {
+                    jobs.push(ListedJob { position: log.position(job.offset()), id_text: None, job });
+                }
                 has_queue = true;
             }
         }

@@ -3,7 +3,7 @@
 use super::call::Call;
 use super::fields::{Consumer, Max, Offset, present};
 use super::openapi::Json;
-use super::position::{Position, Target};
+use super::position::{Position, one_message};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
@@ -125,8 +125,8 @@ pub(super) async fn show(call: Call) -> Result<Json<JobSteps>, Refusal> {
     let (mut client, topic) = (call.client().await?, call.topic());
     let wanted = last.map_or(JobSearch::new(), |last| JobSearch::new().last(last.into()));
     let steps = match (position, id, key) {
-        (Some(position), None, None) => client.job(topic, position.0).await?,
-        (None, Some(id), None) => match client.job_with_id(topic, &id).await? {
+        (Some(position), None, None) => client.job(topic, client::JobName::Position(position.0)).await?,
+        (None, Some(id), None) => match client.job(topic, client::JobName::Id(&id)).await? {
             steps if steps.is_empty() && search => client.search_jobs(topic, wanted.id(&id)).await?.steps,
             steps => steps,
         },
@@ -227,13 +227,9 @@ pub(super) struct Rejected {
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reject", request_body = Reject)]
 pub(super) async fn reject(call: Call) -> Result<Json<Rejected>, Refusal> {
     let Object(Reject { consumer, position, offset, reason }) = call.body()?;
-    let target = Target::new(offset, position, "")?;
-    let mut client = call.consumer(&consumer).await?;
-    match target {
-        Target::Offset(offset) => client.reject(call.topic(), call.group(), offset, &reason).await?,
-        Target::Position(job) => client.reject_job(call.topic(), call.group(), job, &reason).await?,
-    }
-    Ok(Json::new(&Rejected { rejected: target.offset() }))
+    let job = one_message(&call, call.topic(), offset, position, "").await?;
+    call.consumer(&consumer).await?.reject(call.topic(), call.group(), job, &reason).await?;
+    Ok(Json::new(&Rejected { rejected: job.offset }))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -263,21 +259,15 @@ pub(super) struct Promoted {
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/promote", request_body = Promote)]
 pub(super) async fn promote(call: Call) -> Result<Json<Promoted>, Refusal> {
     let Object(Promote { position, offset, id }) = call.body()?;
-    let targets = match id {
-        Some(id) => {
-            let jobs = with_id(&call, &id, position.is_some() || offset.is_some()).await?;
-            jobs.into_iter().map(Target::Position).collect()
-        }
-        None => vec![Target::new(offset, position, "")?],
+    let jobs = match id {
+        Some(id) => with_id(&call, &id, position.is_some() || offset.is_some()).await?,
+        None => vec![one_message(&call, call.topic(), offset, position, "").await?],
     };
     let (mut client, mut first) = (call.client().await?, None);
     // The id of a batch stands for all its jobs.
-    for target in targets {
-        let has_waited = match target {
-            Target::Offset(offset) => client.promote(call.topic(), call.group(), offset).await?,
-            Target::Position(job) => client.promote_job(call.topic(), call.group(), job).await?,
-        };
-        first = first.or(has_waited.then_some(target.offset()));
+    for job in jobs {
+        let has_waited = client.promote(call.topic(), call.group(), job).await?;
+        first = first.or(has_waited.then_some(job.offset));
     }
     let sentence = "nothing was changed: the job does not wait for a time; GET the topic's job tells its state";
     let promoted = first.ok_or_else(|| Refusal::new(StatusCode::CONFLICT, sentence))?;

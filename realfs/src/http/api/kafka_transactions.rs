@@ -86,6 +86,6 @@ pub(super) struct AbortedKafkaTransaction {
 pub(super) async fn abort(call: Call) -> Result<Json<AbortedKafkaTransaction>, Refusal> {
     call.refuse_in_query(&["serial"])?;
     let Object(AbortKafkaTransaction { serial }) = call.body()?;
-    let aborted = call.actions().abort_kafka_transaction(&call.names[0], serial).await?;
+    let aborted = call.actions().abort_kafka_transaction(call.topic(), serial).await?;
     Ok(Json::new(&AbortedKafkaTransaction { aborted }))
 }

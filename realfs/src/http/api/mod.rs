@@ -27,7 +27,6 @@ mod queues;
 mod read;
 mod scheduled;
 mod schedules;
-mod scope;
 mod settings;
 mod topics;
 mod transaction;
@@ -37,9 +36,8 @@ pub(super) use call::not_found;
 pub(super) use deliver::Room;
 pub(super) use follow::Followers;
 pub(super) use pool::Pool;
-pub(super) use position::Targets;
+pub(super) use pool::PooledConnection;
 pub(super) use schedules::SetSchedule;
-pub(super) use scope::Scope;
 
 use super::Gateway;
 use super::answer::{CompleteRequest, Problem, Refusal};

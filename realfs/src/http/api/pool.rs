@@ -3,8 +3,8 @@
 use crate::http::access::Access;
 use crate::http::answer::Refusal;
 use crate::http::caller::Caller;
-use plimsoll_client::AsyncClient;
 use plimsoll_client::worker_policy::WorkerTerms;
+use plimsoll_client::{AsyncClient, Features};
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -22,8 +22,8 @@ pub(crate) struct Pool {
 struct IdleConnection {
     caller: Caller,
     client: AsyncClient,
-    /// Whether it has sent `ENABLE partitions`, which can't be undone.
-    has_partitions: bool,
+    /// They hold as long as the connection.
+    features: Features,
     made: Instant,
 }
 
@@ -48,15 +48,14 @@ impl Pool {
         &self,
         access: &Access,
         caller: &Caller,
-        has_partitions: bool,
+        features: Features,
     ) -> Result<PooledConnection, Refusal> {
-        let kept = self.take(caller, has_partitions);
+        let kept = self.take(caller, features);
         let mut kept = match kept {
             Some(kept) => kept,
             None => {
-                let client = access.connect_async(caller).await?;
-                let client = if has_partitions { client.with_partitions() } else { client };
-                IdleConnection { caller: caller.clone(), client, has_partitions, made: Instant::now() }
+                let client = access.connect_async(caller, features).await?;
+                IdleConnection { caller: caller.clone(), client, features, made: Instant::now() }
             }
         };
         // The terms of an earlier reservation must not hold for this request.
@@ -64,12 +63,10 @@ impl Pool {
         Ok(PooledConnection { kept: Some(kept), pool: self.clone() })
     }
 
-    fn take(&self, caller: &Caller, has_partitions: bool) -> Option<IdleConnection> {
+    fn take(&self, caller: &Caller, features: Features) -> Option<IdleConnection> {
         let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|kept| kept.made.elapsed() < KEPT_FOR);
-        while let Some(at) =
-            all.iter().position(|kept| kept.has_partitions == has_partitions && kept.caller.is_same(caller))
-        {
+        while let Some(at) = all.iter().position(|kept| kept.features == features && kept.caller.is_same(caller)) {
             let mut kept = all.swap_remove(at);
             if kept.client.is_ready() {
                 return Some(kept);

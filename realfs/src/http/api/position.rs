@@ -1,17 +1,23 @@
-//! How requests and answers name a message: by its position in the topic, or by its offset in one log.
+//! How requests and answers name a message: by its position. A topic with one log also takes offsets.
 
+use super::call::Call;
 use super::openapi::schema;
 use crate::http::answer::Refusal;
-use plimsoll_client as client;
+use hyper::StatusCode;
+use plimsoll_client::{self as client, AsyncClient, Code};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
+/// Stands for the partition in the positions of the log `<topic>.dead`. If the topic grows, `<topic>#0.dead` gets
+/// index 0.
+pub(super) const OWN_DEAD_LETTERS: &str = "dead";
 
 #[derive(Clone, Copy)]
 pub(super) struct Position(pub(super) client::Position);
 
 schema!(Position as "Position", {
     "type": "string",
-    "pattern": "^[0-9]{1,4}:[0-9]{1,19}$",
-    "description": "`<partition>:<offset>`, such as `2:17`. A topic with one partition has partition 0",
+    "pattern": "^([0-9]{1,4}|dead):[0-9]{1,19}$",
+    "description": "`<partition>:<offset>`, such as `2:17`. A topic with one partition has partition 0, and its dead letters have `dead`",
 });
 
 impl Position {
@@ -22,71 +28,76 @@ impl Position {
 
 impl Serialize for Position {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if self.0.is_bare() {
+            return serializer.collect_str(&format_args!("{OWN_DEAD_LETTERS}:{}", self.0.offset));
+        }
         serializer.collect_str(&self.0)
     }
 }
 
 impl<'de> Deserialize<'de> for Position {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Position, D::Error> {
-        String::deserialize(deserializer)?.parse().map(Position).map_err(de::Error::custom)
-    }
-}
-
-/// The message of a request that has the fields `offset` and `position`.
-#[derive(Clone, Copy)]
-pub(super) enum Target {
-    Offset(u64),
-    Position(client::Position),
-}
-
-impl Target {
-    /// `path` is the beginning of the names of the fields, for an error.
-    pub(super) fn new(offset: Option<u64>, position: Option<Position>, path: &str) -> Result<Target, Refusal> {
-        let reason = match (offset, position) {
-            (Some(offset), None) => return Ok(Target::Offset(offset)),
-            (None, Some(position)) => return Ok(Target::Position(position.0)),
-            (None, None) => "missing; send a position or an offset",
-            (Some(_), Some(_)) => "send a position or an offset, not both",
+        let text = String::deserialize(deserializer)?;
+        let position = match text.split_once(':') {
+            Some((OWN_DEAD_LETTERS, offset)) if let Ok(offset) = offset.parse() => client::Position::bare(offset),
+            _ => text.parse().map_err(de::Error::custom)?,
         };
-        Err(Refusal::invalid(&format!("{path}offset"), reason))
-    }
-
-    pub(super) fn offset(self) -> u64 {
-        match self {
-            Target::Offset(offset) => offset,
-            Target::Position(position) => position.offset,
-        }
+        Ok(Position(position))
     }
 }
 
-/// The messages of a request that has the fields `offsets` and `positions`.
-pub(in crate::http) enum Targets {
-    Offsets(Vec<u64>),
-    Positions(Vec<client::Position>),
+/// Refuses an offset if it can mean several messages. `cure` says what to send instead.
+pub(super) async fn check_takes_offsets(client: &mut AsyncClient, topic: &str, cure: &str) -> Result<(), Refusal> {
+    match client.partitions(topic).await {
+        Ok(logs) if logs.iter().any(|log| log.name != topic) => {
+            let sentence = format!("topic {topic} has several partitions; {cure}");
+            Err(Refusal { code: Code::BadName.as_str().into(), ..Refusal::new(StatusCode::BAD_REQUEST, &sentence) })
+        }
+        // The request itself gets the right error for a topic that is missing or forbidden.
+        _ => Ok(()),
+    }
 }
 
-impl Targets {
-    /// As [`Target::new`]. It refuses an empty list.
-    pub(super) fn new(
-        offsets: Option<Vec<u64>>,
-        positions: Option<&[Position]>,
-        path: &str,
-    ) -> Result<Targets, Refusal> {
-        let (field, reason) = match (offsets, positions) {
-            (None, None) => ("offsets", "missing; send positions or offsets"),
-            (Some(_), Some(_)) => ("offsets", "send positions or offsets, not both"),
-            (Some(offsets), None) if offsets.is_empty() => ("offsets", "needs at least one offset"),
-            (None, Some([])) => ("positions", "needs at least one position"),
-            (Some(offsets), None) => return Ok(Targets::Offsets(offsets)),
-            (None, Some(positions)) => return Ok(Targets::Positions(positions.iter().map(|it| it.0).collect())),
-        };
-        Err(Refusal::invalid(&format!("{path}{field}"), reason))
-    }
+/// The message of a request that has the fields `offset` and `position`. `path` is the beginning of their names.
+pub(super) async fn one_message(
+    call: &Call,
+    topic: &str,
+    offset: Option<u64>,
+    position: Option<Position>,
+    path: &str,
+) -> Result<client::Position, Refusal> {
+    let reason = match (offset, position) {
+        (Some(offset), None) => return Ok(from_offsets(call, topic, &[offset]).await?[0]),
+        (None, Some(position)) => return Ok(position.0),
+        (None, None) => "missing; send a position or an offset",
+        (Some(_), Some(_)) => "send a position or an offset, not both",
+    };
+    Err(Refusal::invalid(&format!("{path}offset"), reason))
+}
 
-    pub(super) fn into_offsets(self) -> Vec<u64> {
-        match self {
-            Targets::Offsets(offsets) => offsets,
-            Targets::Positions(positions) => positions.iter().map(|position| position.offset).collect(),
-        }
+/// As [`one_message`], for the fields `offsets` and `positions`. It refuses an empty list.
+pub(super) async fn several_messages(
+    call: &Call,
+    topic: &str,
+    offsets: Option<&[u64]>,
+    positions: Option<&[Position]>,
+    path: &str,
+) -> Result<Vec<client::Position>, Refusal> {
+    let (field, reason) = match (offsets, positions) {
+        (None, None) => ("offsets", "missing; send positions or offsets"),
+        (Some(_), Some(_)) => ("offsets", "send positions or offsets, not both"),
+        (Some([]), None) => ("offsets", "needs at least one offset"),
+        (None, Some([])) => ("positions", "needs at least one position"),
+        (Some(offsets), None) => return from_offsets(call, topic, offsets).await,
+        (None, Some(positions)) => return Ok(positions.iter().map(|position| position.0).collect()),
+    };
+    Err(Refusal::invalid(&format!("{path}{field}"), reason))
+}
+
+async fn from_offsets(call: &Call, topic: &str, offsets: &[u64]) -> Result<Vec<client::Position>, Refusal> {
+    // For other topics the broker checks this. Here it would take the log that has just this name.
+    if topic.ends_with(".dead") {
+        check_takes_offsets(&mut *call.client().await?, topic, "name each message by its position").await?;
     }
+    Ok(offsets.iter().copied().map(client::Position::bare).collect())
 }

@@ -6,12 +6,11 @@ use super::fields::{Priority, TimeMs, nulls, present};
 use super::level::{Level, Strict};
 use super::openapi::{Json, schema};
 use super::position::Position;
-use super::scope::ScopeQuery;
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
-use plimsoll_client::wire::{Id, encode_job_batch, encode_job_with_nulls, encode_publish_with_nulls};
-use plimsoll_client::{Cause, Code, Due, Error, Job, Publication};
+use plimsoll_client::wire::{encode_batch, encode_publish};
+use plimsoll_client::{Cause, Code, Due, Error, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, PartialSchema, ToSchema};
@@ -41,7 +40,7 @@ pub(super) struct Message {
 
 impl Message {
     /// `path` gives the beginning of the names of its fields, for an error.
-    fn job(&self, path: impl Fn() -> String) -> Result<Job<'_>, Refusal> {
+    fn job(&self, path: impl Fn() -> String) -> Result<Publication<'_>, Refusal> {
         let due = due(self.delay_ms, self.at_ms, path)?;
         Ok(job(&self.value, self.key.as_ref(), &self.headers, self.sent_ms, due))
     }
@@ -54,11 +53,9 @@ pub(super) fn job<'a>(
     headers: &'a Headers,
     sent_ms: Option<i64>,
     due: Due,
-) -> Job<'a> {
+) -> Publication<'a> {
     let key = key.map(|key| &key.0[..]);
-    let mut job = Job::from(Publication { value: &value.0, key, headers: &headers.0, sent_ms, id: None });
-    job.due = due;
-    job
+    Publication { key, headers: &headers.0, sent_ms, due, ..Publication::new(&value.0) }
 }
 
 /// The header that [`Call::id`] reads, for the OpenAPI document.
@@ -170,14 +167,8 @@ impl ToPublish {
 pub(super) struct Published {
     /// The offset of the message, or of the first one
     offset: u64,
-    /// With `partitions`
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    partition: Option<u32>,
-    /// With `partitions`
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    position: Option<Position>,
+    partition: u32,
+    position: Position,
     level: Level,
     /// The id was used before, so nothing was stored. The offset is that of the earlier publish
     duplicate: bool,
@@ -201,7 +192,7 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u
 #[utoipa::path(
     post,
     path = "/v1/topics/{topic}/messages",
-    params(IdempotencyKey, ScopeQuery),
+    params(IdempotencyKey),
     request_body = inline(Publish)
 )]
 pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
@@ -211,37 +202,23 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
     let is_batch = request.messages.is_some();
     let messages = request.into_messages()?;
     let path = |index| if is_batch { format!("messages[{index}].") } else { String::new() };
-    let jobs = messages
-        .iter()
-        .enumerate()
-        .map(|(index, message)| message.job(|| path(index)).map(|job| job.priority(priority.0)));
-    let (jobs, id) = (jobs.collect::<Result<Vec<_>, _>>()?, call.id(id));
-    let (nulls, mut encoded): (Vec<_>, _) = (messages.iter().map(|it| it.nulls.for_client()).collect(), Vec::new());
+    let nulls = Vec::from_iter(messages.iter().map(|message| message.nulls.for_client()));
+    let mut jobs = Vec::new();
+    for (index, message) in messages.iter().enumerate() {
+        jobs.push(Publication { nulls: &nulls[index], priority: priority.0, ..message.job(|| path(index))? });
+    }
+    let (id, mut encoded) = (call.id(id), Vec::new());
     match jobs[..] {
-        [mut one] if !is_batch => {
-            match id {
-                Some(Id::Numbers(numbers)) => one.message.id = Some(numbers),
-                Some(Id::Text(text)) => one.id = Some(text),
-                None => {}
-            }
-            match (one.id, one.due, one.priority) {
-                (None, Due::Now, 0) => {
-                    encode_publish_with_nulls(&mut encoded, call.topic(), level.0, &one.message, &nulls[0])
-                }
-                _ => encode_job_with_nulls(&mut encoded, call.topic(), level.0, &one, &nulls[0]),
-            }
-        }
-        _ => encode_job_batch(&mut encoded, call.topic(), level.0, id, &jobs, &nulls),
+        [one] if !is_batch => encode_publish(&mut encoded, call.topic(), level.0, &Publication { id, ..one }),
+        _ => encode_batch(&mut encoded, call.topic(), level.0, id, &jobs),
     }?;
-    let scope = call.scope()?;
-    let stored = call.actions().publish(level.0, encoded, |error| refusal(error, is_batch)).await?;
-    let (partition, offset) = (stored.position.partition, stored.position.offset);
+    let receipt = call.actions().publish(level.0, encoded, |error| refusal(error, is_batch)).await?;
     Ok(Json::new(&Published {
-        offset,
-        partition: scope.show(partition),
-        position: scope.show(Position(stored.position)),
-        level: Level(stored.level),
-        duplicate: stored.is_duplicate,
+        offset: receipt.position.offset,
+        partition: receipt.position.partition,
+        position: Position(receipt.position),
+        level: Level(receipt.level),
+        duplicate: receipt.duplicate,
         count: is_batch.then_some(messages.len()),
     }))
 }

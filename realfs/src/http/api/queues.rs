@@ -7,6 +7,7 @@ use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use crate::queue_settings::with_defaults;
+use crate::text::borrowed;
 use hyper::StatusCode;
 use plimsoll_client::{Cause, Error, SeekTo};
 use plimsoll_core::config::Config;
@@ -71,10 +72,6 @@ fn refusal(error: Error) -> Refusal {
         return Refusal::of(&error).in_field(&format!("settings.{name}"));
     }
     error.into()
-}
-
-fn borrowed<'a>(pairs: &'a [(&str, String)]) -> Vec<(&'a str, &'a str)> {
-    pairs.iter().map(|(name, value)| (*name, value.as_str())).collect()
 }
 
 #[derive(Serialize, ToSchema)]
@@ -147,7 +144,7 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
     };
     if existed && extend {
         drop(client);
-        call.actions().extend_queue(&call.names[0], call.group(), from).await?;
+        call.actions().extend_queue(call.topic(), call.group(), from).await?;
     }
     Ok(Json::new(&CreatedQueue { created: call.group().to_owned(), existed: existed.then_some(true) }))
 }

@@ -6,11 +6,10 @@ use super::deliver::{Room, Wanted};
 use super::fields::{Max, Offset, TimeMs, WaitMs};
 use super::form::Messages;
 use super::openapi::Json;
-use super::position::Position;
-use super::scope::{Scope, ScopeQuery};
+use super::position::{Position, check_takes_offsets};
 use crate::http::answer::Refusal;
 use hyper::StatusCode;
-use plimsoll_client::{AsyncClient, Code, Error};
+use plimsoll_client::{AsyncClient, Code, Error, Partition};
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, Instant};
 use utoipa::{IntoParams, ToSchema};
@@ -24,13 +23,13 @@ const RELIST_MS: u64 = 1000;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct Read {
-    /// The first offset to read, in a topic with one partition. The default is the start of the topic
+    /// The first offset to read, in a topic with one partition
     #[param(value_type = Offset, required = false)]
     offset: Option<u64>,
     /// Instead of an offset: read one partition from here on
     #[param(value_type = Position, required = false)]
     position: Option<Position>,
-    /// Instead of an offset: read all partitions from here on
+    /// Instead of an offset: read all partitions from here on. The default is `start`
     #[param(value_type = Cursor, required = false)]
     cursor: Option<Cursor>,
     #[serde(default)]
@@ -42,26 +41,26 @@ struct Read {
 }
 
 /// Read messages from an offset, a position or a cursor on
-#[utoipa::path(get, path = "/v1/topics/{topic}/messages", params(Read, ScopeQuery))]
+#[utoipa::path(get, path = "/v1/topics/{topic}/messages", params(Read))]
 pub(super) async fn read(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
     let Read { offset, position, cursor, max, wait_ms } = call.query_from(&[])?;
-    let scope = call.scope()?;
-    let (room, topic, limits) = (&call.gateway.room, &call.names[0], (max.0, wait_ms.0));
+    let (room, topic, limits) = (&call.gateway.room, call.topic(), (max.0, wait_ms.0));
+    let mut client = call.client().await?;
     if let Some(Position(position)) = position {
-        let mut client = call.client().await?;
-        let logs = client.partition_list(topic).await?;
-        let Some(log) = logs.iter().rfind(|log| log.index == position.partition) else {
+        let logs = client.partitions(topic).await?;
+        let is_meant = |log: &&Partition| log.position(position.offset) == position;
+        let has_index = |log: &&Partition| log.index == position.partition;
+        let Some(log) = logs.iter().find(is_meant).or_else(|| logs.iter().find(has_index)) else {
             let sentence = format!("{topic} has no partition {}; GET the topic to list them", position.partition);
             return Err(Refusal::new(StatusCode::NOT_FOUND, &sentence));
         };
-        return room.answer(&mut client, Some(&log.name), &Wanted::From(position.offset), limits, scope).await;
+        return room.answer(&mut client, &log.name, &Wanted::From(position.offset), limits).await;
     }
-    if scope == Scope::OneLog || offset.is_some() {
-        let mut client = call.log_reader().await?;
-        let answer = room.answer(&mut client, call.topic(), &Wanted::From(offset.unwrap_or(0)), limits, scope).await;
-        return call.advise(answer, "read it with ?cursor=start or a position, and no offset").await;
+    if let Some(offset) = offset {
+        check_takes_offsets(&mut client, topic, "read it with ?cursor=start or a position, and no offset").await?;
+        return room.answer(&mut client, topic, &Wanted::From(offset), limits).await;
     }
-    let (mut client, cursor) = (call.client().await?, cursor.unwrap_or_default());
+    let cursor = cursor.unwrap_or_default();
     let logs = ready_logs(room, &mut client, topic, &cursor, wait_ms.0).await?;
     room.page(&mut client, &logs, None, cursor, max.0).await
 }
@@ -78,7 +77,7 @@ pub(super) async fn ready_logs(
     let (began, mut has_grown) = (Instant::now(), false);
     loop {
         let left_ms = wait_ms.saturating_sub(began.elapsed().as_millis() as u64);
-        let logs = cursor.turns(topic, client.partition_list(topic).await?)?;
+        let logs = cursor.turns(topic, client.partitions(topic).await?)?;
         let waited = match probe(room, client, &logs).await {
             Ok(ready) if !ready.is_empty() || left_ms == 0 => return Ok(ready),
             Ok(_) => wait_for_any(client, &logs, left_ms.min(RELIST_MS)).await,
@@ -149,23 +148,23 @@ pub(super) async fn find(call: Call) -> Result<Json<Found>, Refusal> {
 }
 
 /// Where a reader of new messages begins. The records of an open Kafka transaction are durable, but still to come.
-pub(super) async fn end_of(client: &mut AsyncClient, log: Option<&str>) -> Result<u64, Error> {
+async fn end_of(client: &mut AsyncClient, log: &str) -> Result<u64, Error> {
     match client.find_time(log, i64::MAX).await {
         // A search needs the right `consume`, and fails at damage.
         Err(Error::Broker(_)) => Ok(client.status(log).await?.durable),
-        found => found,
+        found => Ok(found?.first().map_or(0, |position| position.offset)),
     }
 }
 
 /// Without a time it finds the ends.
 pub(super) async fn find_in_all(call: &Call, time_ms: Option<i64>) -> Result<Found, Refusal> {
-    let topic = &call.names[0];
+    let topic = call.topic();
     let offsets = match time_ms {
         Some(time_ms) => call.actions().find_time(topic, time_ms).await?,
         None => {
-            let (mut client, mut ends) = (call.client_in(Scope::OneLog).await?, Vec::new());
-            for log in client.partition_list(topic).await? {
-                let end = end_of(&mut client, Some(&log.name)).await?;
+            let (mut client, mut ends) = (call.log_client().await?, Vec::new());
+            for log in client.partitions(topic).await? {
+                let end = end_of(&mut client, &log.name).await?;
                 ends.push((log, end));
             }
             ends
@@ -173,7 +172,7 @@ pub(super) async fn find_in_all(call: &Call, time_ms: Option<i64>) -> Result<Fou
     };
     let mut found = Found::default();
     for (log, offset) in offsets {
-        found.positions.push(Position::new(log.index, offset));
+        found.positions.push(Position(log.position(offset)));
         found.cursor.advance(LogId::of(topic, &log), offset);
     }
     Ok(found)

@@ -2,11 +2,10 @@
 
 use super::call::Call;
 use super::fields::{Offset, present};
-use super::job_list::{self, JobList};
+use super::job_list::{self, JobList, ListedJob};
 use super::jobs;
 use super::openapi::Json;
-use super::position::{Position, Targets};
-use super::scope::{Scope, ScopeQuery};
+use super::position::{Position, several_messages};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
@@ -22,14 +21,8 @@ pub(super) struct ScheduledMessages {
 #[derive(Serialize, ToSchema)]
 struct ScheduledMessage {
     offset: u64,
-    /// With `partitions`
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    partition: Option<u32>,
-    /// With `partitions`
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    position: Option<Position>,
+    partition: u32,
+    position: Position,
     /// The text that was given as its id
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -43,17 +36,15 @@ struct ScheduledMessage {
     get,
     path = "/v1/topics/{topic}/queues/{queue}/scheduled",
     operation_id = "listScheduled",
-    params(JobList, ScopeQuery)
+    params(JobList)
 )]
 pub(super) async fn list(call: Call) -> Result<Json<ScheduledMessages>, Refusal> {
-    let scope = call.scope()?;
     let found = job_list::page::<Waiting>(&call).await?;
-    let scheduled = found.into_iter().filter_map(|(partition, id_text, job)| {
-        let position = scope.show(Position::new(partition, job.offset));
+    let scheduled = found.into_iter().filter_map(|ListedJob { position, id_text, job }| {
         Some(ScheduledMessage {
             offset: job.offset,
-            partition: scope.show(partition),
-            position,
+            partition: position.partition,
+            position: Position(position),
             id_text,
             at_ms: job.at_ms?,
         })
@@ -89,10 +80,10 @@ pub(super) struct Cancelled {
 pub(super) async fn cancel(call: Call) -> Result<Json<Cancelled>, Refusal> {
     let Object(Cancel { positions, offsets, id }) = call.body()?;
     let jobs = match id {
-        Some(id) => Targets::Positions(jobs::with_id(&call, &id, positions.is_some() || offsets.is_some()).await?),
-        None => Targets::new(offsets, positions.as_deref(), "")?,
+        Some(id) => jobs::with_id(&call, &id, positions.is_some() || offsets.is_some()).await?,
+        None => several_messages(&call, call.topic(), offsets.as_deref(), positions.as_deref(), "").await?,
     };
-    let cancelled = call.actions().cancel(Scope::Topic, &call.names[0], call.group(), &jobs).await?;
+    let cancelled = call.client().await?.cancel(call.topic(), call.group(), &jobs).await?;
     if cancelled == 0 {
         let sentence = "nothing was cancelled: a consumer has these messages, or they are done; the list of pending messages tells which";
         return Err(Refusal::new(StatusCode::CONFLICT, sentence));

@@ -5,7 +5,6 @@ use super::fields::{Name, Priority, present};
 use super::level::Level;
 use super::openapi::Json;
 use super::position::Position;
-use super::scope::Scope;
 use super::{Actions, ROOT};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object};
@@ -49,14 +48,14 @@ impl Actions<'_> {
         recurring.zone = wanted.zone.as_deref().unwrap_or(recurring.zone);
         recurring.skips_overlap = wanted.overlap == Overlap::Skip;
         (recurring.key, recurring.headers) = (wanted.key.as_ref().map(|key| &key.0[..]), &wanted.headers.0);
-        Ok(self.client(Scope::Topic).await?.set_schedule(Some(topic), name, &recurring).await?)
+        Ok(self.client().await?.set_schedule(topic, name, &recurring).await?)
     }
 
     pub(crate) async fn pause_schedule(self, topic: &str, name: &str, pauses: bool) -> Result<Schedule, Refusal> {
-        let mut client = self.client(Scope::Topic).await?;
+        let mut client = self.client().await?;
         Ok(match pauses {
-            true => client.pause_schedule(Some(topic), name).await?,
-            false => client.resume_schedule(Some(topic), name).await?,
+            true => client.pause_schedule(topic, name).await?,
+            false => client.resume_schedule(topic, name).await?,
         })
     }
 }
@@ -115,8 +114,8 @@ pub(super) async fn list(call: Call) -> Result<Json<Schedules<'static>>, Refusal
 /// Show a schedule
 #[utoipa::path(get, path = "/v1/topics/{topic}/schedules/{schedule}", operation_id = "showSchedule")]
 pub(super) async fn show(call: Call) -> Result<Json<ShownSchedule<'static>>, Refusal> {
-    let (topic, name) = (&call.names[0], &call.names[1]);
-    let Some(schedule) = call.client().await?.schedule(Some(topic), name).await? else {
+    let (topic, name) = (call.topic(), &call.names[1]);
+    let Some(schedule) = call.client().await?.schedule(topic, name).await? else {
         let sentence = format!("topic {topic} has no schedule {name}; GET {ROOT}schedules lists all");
         let (code, cause) = ("NO_GROUP".to_owned(), Some(plimsoll_client::Cause::NoSchedule));
         return Err(Refusal { code, cause, ..Refusal::new(StatusCode::NOT_FOUND, &sentence) });
@@ -134,7 +133,7 @@ pub(super) async fn show(call: Call) -> Result<Json<ShownSchedule<'static>>, Ref
 pub(super) async fn set(call: Call) -> Result<Json<ShownSchedule<'static>>, Refusal> {
     call.refuse_in_query(&["cron", "zone", "overlap", "priority", "key"])?;
     let Object(wanted) = body::parse(&call.asked.body)?;
-    let schedule = call.actions().set_schedule(&call.names[0], &call.names[1], &wanted).await?;
+    let schedule = call.actions().set_schedule(call.topic(), &call.names[1], &wanted).await?;
     Ok(answer(&ShownSchedule::changed(&schedule)))
 }
 
@@ -153,7 +152,7 @@ struct AlterSchedule {
 )]
 pub(super) async fn alter(call: Call) -> Result<Json<ShownSchedule<'static>>, Refusal> {
     let Object(AlterSchedule { paused }) = call.body()?;
-    let schedule = call.actions().pause_schedule(&call.names[0], &call.names[1], paused).await?;
+    let schedule = call.actions().pause_schedule(call.topic(), &call.names[1], paused).await?;
     Ok(answer(&ShownSchedule::changed(&schedule)))
 }
 
@@ -188,7 +187,7 @@ pub(super) async fn run(call: Call) -> Result<Json<ScheduleRun>, Refusal> {
         let Object(RunSchedule {}) = call.body()?;
     }
     let receipt = call.client().await?.run_schedule(call.topic(), &call.names[1]).await?;
-    let (partition, offset) = (receipt.partition.unwrap_or(0), receipt.offset);
+    let (partition, offset) = (receipt.position.partition, receipt.position.offset);
     Ok(Json::new(&ScheduleRun {
         offset,
         partition,

@@ -4,12 +4,11 @@ use super::call::Call;
 use super::fields::only_field;
 use super::openapi::{Json, extensible, raw, reference, schema};
 use super::position::Position;
-use super::scope::{Scope, ScopeQuery};
 use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
-use plimsoll_client::{Cause, TopicStatus, TopicSummary};
+use plimsoll_client::{Cause, SeekTo, TopicStatus, TopicSummary};
 use plimsoll_core::settings::{Definition, SETTINGS};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -24,11 +23,11 @@ pub(super) struct Topics {
 #[derive(Serialize, ToSchema)]
 struct ListedTopic {
     name: String,
-    /// With `partitions`, of a partition: the name of its topic
+    /// Of a partition: the name of its topic
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     topic: Option<String>,
-    /// With `partitions`, of a partition: its index
+    /// Of a partition: its index
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     partition: Option<u32>,
@@ -41,12 +40,10 @@ struct ListedTopic {
 }
 
 /// List all topics, with an entry for each partition
-#[utoipa::path(get, path = "/v1/topics", operation_id = "listTopics", params(ScopeQuery))]
+#[utoipa::path(get, path = "/v1/topics", operation_id = "listTopics")]
 pub(super) async fn list(call: Call) -> Result<Json<Topics>, Refusal> {
-    let scope = call.scope()?;
-    let topics = call.client().await?.topic_list().await?.into_iter().map(|topic| {
+    let topics = call.client().await?.topics().await?.into_iter().map(|topic| {
         let TopicSummary { name, topic, partition, start, durable, next, bytes, quarantined, .. } = topic;
-        let (topic, partition) = scope.show((topic, partition)).unwrap_or_default();
         ListedTopic { name, topic, partition, start, durable, next, bytes, quarantined }
     });
     Ok(Json::new(&Topics { topics: topics.collect() }))
@@ -65,8 +62,7 @@ pub(super) struct Topic {
     bytes: u64,
     #[schema(schema_with = shown_settings_schema)]
     settings: Settings,
-    /// With `partitions`. The numbers of the topic are their sums
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The numbers of the topic are their sums
     partitions: Vec<TopicPartition>,
 }
 
@@ -83,23 +79,21 @@ struct TopicPartition {
 }
 
 /// Show a topic and its settings
-#[utoipa::path(get, path = "/v1/topics/{topic}", operation_id = "showTopic", params(ScopeQuery))]
+#[utoipa::path(get, path = "/v1/topics/{topic}", operation_id = "showTopic")]
 pub(super) async fn show(call: Call) -> Result<Json<Topic>, Refusal> {
-    let scope = call.scope()?;
-    let mut client = call.client_in(scope).await?;
-    let TopicStatus { topic: name, start, durable, written, next, bytes, .. } =
-        call.advise_to_ask(client.status(call.topic()).await).await?;
+    let mut client = call.client().await?;
+    let TopicStatus { topic: name, start, durable, written, next, bytes, .. } = client.status(call.topic()).await?;
     let settings = client.settings(call.topic()).await?.into_iter().map(|(name, value, _)| (name, shown(value)));
     let settings = Settings(settings.collect());
-    let partitions = if scope == Scope::Topic { partitions_of(&call).await? } else { Vec::new() };
+    let partitions = partitions_of(&call).await?;
     Ok(Json::new(&Topic { name, start, durable, written, next, bytes, settings, partitions }))
 }
 
 async fn partitions_of(call: &Call) -> Result<Vec<TopicPartition>, Refusal> {
-    let mut client = call.client_in(Scope::OneLog).await?;
+    let mut client = call.log_client().await?;
     let mut partitions = Vec::new();
-    for log in client.partition_list(&call.names[0]).await? {
-        let TopicStatus { start, durable, written, next, bytes, .. } = client.status(Some(&log.name)).await?;
+    for log in client.partitions(call.topic()).await? {
+        let TopicStatus { start, durable, written, next, bytes, .. } = client.status(&log.name).await?;
         partitions.push(TopicPartition { name: log.name, partition: log.index, start, durable, written, next, bytes });
     }
     Ok(partitions)
@@ -146,8 +140,8 @@ fn existed_schema() -> RefOr<Schema> {
 #[utoipa::path(put, path = "/v1/topics/{topic}", operation_id = "createTopic", request_body = Create)]
 pub(super) async fn create(call: Call) -> Result<Json<Created>, Refusal> {
     let Create { settings } = if call.asked.body.is_empty() { Create::default() } else { call.body()? };
-    let existed = call.actions().has_topic(&call.names[0]).await?;
-    if let Err(refusal) = call.actions().create_topic(&call.names[0], &pairs(&settings.0)?).await {
+    let existed = call.actions().has_topic(call.topic()).await?;
+    if let Err(refusal) = call.actions().create_topic(call.topic(), &pairs(&settings.0)?).await {
         let is_there = refusal.cause == Some(Cause::OtherSettings);
         let refusal = settings_refusal(refusal);
         return Err(if is_there { Refusal { status: StatusCode::CONFLICT, ..refusal } } else { refusal });
@@ -185,7 +179,7 @@ pub(super) struct Altered {
 pub(super) async fn alter(call: Call) -> Result<Json<Altered>, Refusal> {
     let Alter { settings, force } = call.body()?;
     call.actions().sign_in().await?;
-    call.actions().alter_topic(&call.names[0], &pairs(&settings.0)?, force).await.map_err(settings_refusal)?;
+    call.actions().alter_topic(call.topic(), &pairs(&settings.0)?, force).await.map_err(settings_refusal)?;
     Ok(Json::new(&Altered { altered: call.names[0].clone() }))
 }
 
@@ -195,10 +189,9 @@ pub(super) struct Deleted {
 }
 
 /// Delete a topic with its messages and groups
-#[utoipa::path(delete, path = "/v1/topics/{topic}", operation_id = "deleteTopic", params(ScopeQuery))]
+#[utoipa::path(delete, path = "/v1/topics/{topic}", operation_id = "deleteTopic")]
 pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, Refusal> {
-    let deleted = call.actions().delete(call.scope()?, &call.names[0], None).await;
-    call.advise_to_ask(deleted).await?;
+    call.client().await?.delete(call.topic()).await?;
     Ok(Json::new(&Deleted { deleted: call.names[0].clone() }))
 }
 
@@ -231,12 +224,10 @@ pub(super) struct Purged {
 pub(super) async fn purge(call: Call) -> Result<Json<Purged>, Refusal> {
     call.refuse_in_query(&["before", "offset", "partition", "position"])?;
     let Object(Purge { before }) = call.body()?;
-    let mut client = call.client().await?;
-    let positions = match before {
-        PurgeLimit::End => client.purge_all(call.topic()).await?.into_iter().map(Position).collect(),
-        PurgeLimit::Position(Position(before)) => {
-            vec![Position::new(before.partition, client.purge_position(call.topic(), before).await?)]
-        }
+    let before = match before {
+        PurgeLimit::End => SeekTo::End,
+        PurgeLimit::Position(position) => SeekTo::Position(position.0),
     };
-    Ok(Json::new(&Purged { positions }))
+    let positions = call.client().await?.purge(call.topic(), before).await?;
+    Ok(Json::new(&Purged { positions: positions.into_iter().map(Position).collect() }))
 }

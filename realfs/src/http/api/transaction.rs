@@ -5,9 +5,8 @@ use super::due::{AtMs, DelayMs, due};
 use super::fields::{Consumer, Name, Offset, Priority, TimeMs, Whole, nulls, only_field, present};
 use super::level::{Level, Strict};
 use super::openapi::{Json, reference, schema};
-use super::position::{Position, Target, Targets};
+use super::position::{Position, one_message, several_messages};
 use super::publish::{IdempotencyKey, id, job};
-use super::scope::{Scope, ScopeQuery};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
@@ -131,17 +130,7 @@ pub(super) struct Transacted {
 #[serde(untagged)]
 enum PartResult {
     /// Where the published message is
-    Published {
-        offset: u64,
-        /// With `partitions`
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schema(nullable = false)]
-        partition: Option<u32>,
-        /// With `partitions`
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schema(nullable = false)]
-        position: Option<Position>,
-    },
+    Published { offset: u64, partition: u32, position: Position },
     /// How many messages were confirmed
     Confirmed { confirmed: u64 },
     /// All messages below this offset are acknowledged
@@ -149,7 +138,7 @@ enum PartResult {
 }
 
 impl Part {
-    fn add_to(&self, transaction: &mut client::Transaction, index: usize) -> Result<(), Refusal> {
+    async fn add_to(&self, call: &Call, transaction: &mut client::Transaction, index: usize) -> Result<(), Refusal> {
         match self {
             Part::Publish(Object(PublishPart {
                 topic,
@@ -164,20 +153,17 @@ impl Part {
             })) => {
                 let due = due(*delay_ms, *at_ms, || format!("parts[{index}].publish."))?;
                 let job = job(value, key.as_ref(), headers, *sent_ms, due).priority(priority.0);
-                transaction.enqueue_with_nulls(Some(&topic.0), &job, &nulls.for_client())
+                transaction.publish(&topic.0, &client::Publication { nulls: &nulls.for_client(), ..job })
             }
             Part::Confirm(Object(ConfirmPart { topic, queue, positions, offsets })) => {
-                let offsets = offsets.as_ref().map(|offsets| offsets.iter().map(|offset| offset.0).collect());
-                match Targets::new(offsets, positions.as_deref(), &format!("parts[{index}].confirm."))? {
-                    Targets::Offsets(offsets) => transaction.confirm(Some(&topic.0), &queue.0, &offsets),
-                    Targets::Positions(jobs) => transaction.confirm_jobs(Some(&topic.0), &queue.0, &jobs),
-                }
+                let offsets = offsets.as_ref().map(|offsets| Vec::from_iter(offsets.iter().map(|offset| offset.0)));
+                let path = format!("parts[{index}].confirm.");
+                let jobs = several_messages(call, &topic.0, offsets.as_deref(), positions.as_deref(), &path).await?;
+                transaction.confirm(&topic.0, &queue.0, &jobs)
             }
             Part::Ack(Object(AckPart { topic, group, position, offset })) => {
-                match Target::new(offset.as_ref().map(|offset| offset.0), *position, &format!("parts[{index}].ack."))? {
-                    Target::Offset(offset) => transaction.ack(Some(&topic.0), &group.0, offset),
-                    Target::Position(position) => transaction.ack_position(Some(&topic.0), &group.0, position),
-                }
+                let (offset, path) = (offset.as_ref().map(|offset| offset.0), format!("parts[{index}].ack."));
+                transaction.ack(&topic.0, &group.0, one_message(call, &topic.0, offset, *position, &path).await?)
             }
         };
         Ok(())
@@ -187,7 +173,7 @@ impl Part {
     fn broker_parts(&self) -> usize {
         match self {
             Part::Confirm(Object(ConfirmPart { positions: Some(jobs), .. })) => {
-                jobs.iter().map(|job| job.0.partition).collect::<BTreeSet<_>>().len()
+                jobs.iter().map(|job| job.0.with_offset(0)).collect::<BTreeSet<_>>().len()
             }
             _ => 1,
         }
@@ -195,7 +181,7 @@ impl Part {
 }
 
 /// Publish, acknowledge and confirm in several topics, all or nothing
-#[utoipa::path(post, path = "/v1/transactions", params(IdempotencyKey, ScopeQuery), request_body = ToCommit)]
+#[utoipa::path(post, path = "/v1/transactions", params(IdempotencyKey), request_body = ToCommit)]
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "delay_ms", "at_ms"])?;
     let Object(Transaction { consumer, level, id, parts, .. }) = body::parse(&call.asked.body)?;
@@ -203,36 +189,32 @@ pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
         Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),
         // Some clients send the header with every request. Without a publish no topic remembers it, and a repetition is refused anyway.
         Some(Id::Text(text)) if parts.iter().any(|part| matches!(part, Part::Publish(_))) => {
-            client::Transaction::with_text_id(text)
+            client::Transaction::with_id(text)
         }
         _ => client::Transaction::new(),
     };
-    parts.iter().enumerate().try_for_each(|(index, part)| part.add_to(&mut transaction, index))?;
-    let scope = call.scope()?;
+    for (index, part) in parts.iter().enumerate() {
+        part.add_to(&call, &mut transaction, index).await?;
+    }
     let mut client = call.consumer(&consumer).await?;
-    let client::Committed { level: reached, results, duplicate, .. } =
+    let client::Committed { level: reached, results, partitions, duplicate, .. } =
         client.commit(level.0, &transaction).await.map_err(|error| refusal(&error, &transaction, &parts))?;
     Ok(Json::new(&Transacted {
-        results: if duplicate {
-            Vec::new()
-        } else {
-            part_results(&parts, &results, client.last_commit_partitions(), scope)
-        },
+        results: if duplicate { Vec::new() } else { part_results(&parts, &results, &partitions) },
         level: Level(reached),
         duplicate,
     }))
 }
 
 /// `numbers` and `partitions` have an entry for each part that the broker got.
-fn part_results(parts: &[Part], numbers: &[u64], partitions: &[u32], scope: Scope) -> Vec<PartResult> {
+fn part_results(parts: &[Part], numbers: &[u64], partitions: &[u32]) -> Vec<PartResult> {
     let (mut results, mut first) = (Vec::new(), 0);
     for part in parts {
         let end = first + part.broker_parts();
         results.push(match part {
             Part::Publish(_) => {
-                let (offset, partition) = (numbers[first], partitions.get(first).copied().unwrap_or(0));
-                let position = scope.show(Position::new(partition, offset));
-                PartResult::Published { offset, partition: scope.show(partition), position }
+                let (offset, partition) = (numbers[first], partitions[first]);
+                PartResult::Published { offset, partition, position: Position::new(partition, offset) }
             }
             Part::Confirm(_) => PartResult::Confirmed { confirmed: numbers[first..end].iter().sum() },
             Part::Ack(_) => PartResult::Acked { committed: numbers[first] },

@@ -4,6 +4,8 @@
 //! It consumes the topic `default` to its end, writes a row for each message, and prints what it has seen. It can be
 //! told to crash after a number of applied messages, or to let its handler throw at the next one.
 
+use plimsoll_client::Level;
+use plimsoll_client::Position;
 use plimsoll_client::{Client, Code, Delivered, Options};
 use plimsoll_tests::postgres::{Session, literal};
 use rustix::process::{Signal, getpid, kill_process};
@@ -72,14 +74,16 @@ impl Consumer {
                 true
             });
             if handled {
-                self.client.ack(None, "billing", last).expect("an acknowledgement");
+                self.client
+                    .ack("default", "billing", Position::bare(last), Level::Default)
+                    .expect("an acknowledgement");
             }
         }
     }
 
     fn fetch(&mut self) -> Vec<(u64, String)> {
         loop {
-            match self.client.fetch(None, "billing", ACK_EVERY, 0, false) {
+            match self.client.fetch("default", "billing", ACK_EVERY, 0, false) {
                 Ok(batch) => return batch.iter().map(message).collect(),
                 // The broker is about to close the connection of the consumer that has crashed.
                 Err(error) if error.is(Code::GroupBusy) => std::thread::sleep(Duration::from_millis(10)),
@@ -93,11 +97,11 @@ impl Consumer {
     fn own_position(&mut self) {
         loop {
             let position = self.session.number("select next_offset from position");
-            let end = self.client.status(None).expect("a status").durable;
+            let end = self.client.status("default").expect("a status").durable;
             if position == end {
                 return;
             }
-            let batch = self.client.read(None, position, ACK_EVERY, false).expect("messages");
+            let batch = self.client.read("default", Position::bare(position), ACK_EVERY, 0, false).expect("messages");
             let messages: Vec<(u64, String)> = batch.iter().map(message).collect();
             for (offset, value) in messages {
                 self.session.run(&format!(
@@ -136,7 +140,7 @@ impl Consumer {
         let now = self.fate.take_if(|(fate, after)| fate == "throw" && self.seen == *after).is_some();
         if now {
             self.tell();
-            let committed = self.client.groups(None).expect("groups")[0].committed;
+            let committed = self.client.groups("default").expect("groups")[0].committed;
             println!("threw at offset={offset} committed={committed}");
             self.client = Client::connect(self.client.address(), Options::default()).expect("the broker listens");
             (self.first, self.seen, self.applied, self.skipped) = (None, 0, 0, 0);

@@ -58,7 +58,7 @@ fn idle(site: &Site, minutes: usize) {
         println!("memory of the {name}: {early} KiB after {} minutes, {last} KiB after {minutes}", minutes / 3 + 1);
         assert!(last <= early + GROWTH_KIB_MAX);
     }
-    assert_eq!(take_over(broker, standby).read_all(None).len(), 1);
+    assert_eq!(take_over(broker, standby).read_all("default").len(), 1);
 }
 
 /// One producer that waits for each reply.
@@ -76,7 +76,7 @@ fn busy(site: &Site) {
         });
     }
     println!("{messages} messages");
-    assert_eq!(take_over(broker, standby).read_all(None).len(), messages);
+    assert_eq!(take_over(broker, standby).read_all("default").len(), messages);
 }
 
 /// 20 messages a second at `REPLICATED`. There are so many producers that none has to skip its turn.
@@ -132,7 +132,7 @@ fn restart(site: &Site) {
     }
     let successor = take_over(running, standby);
     for topic in 0..TOPICS {
-        assert_eq!(successor.read_all(Some(&format!("t{topic}"))), [topic.to_string().into_bytes()]);
+        assert_eq!(successor.read_all(&format!("t{topic}")), [topic.to_string().into_bytes()]);
     }
 }
 

@@ -4,6 +4,7 @@
 //! running. A job is blamed for its second crash only if no other job was interrupted by both. One that merely ran
 //! beside the culprit has that one in both lists. Random delays then part the two.
 
+use crate::single_log;
 use plimsoll_client::{Client, PendingState};
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
@@ -33,14 +34,13 @@ pub(super) type RunningJob = (JobName, Duration);
 
 /// The other jobs that this user can see. What can't be read is left out, and then does not protect `own`.
 pub(super) fn other_running_jobs(client: &mut Client, topic: &str, own: &JobName) -> Vec<RunningJob> {
-    client.enable_run_times();
-    let mut logs = client.topics().unwrap_or_default();
+    let mut logs = single_log::names(client).unwrap_or_default();
     logs.sort_by_key(|log| !log.starts_with(topic));
     logs.truncate(logs.iter().filter(|log| log.starts_with(topic)).count() + OTHER_LOGS_MAX);
     let mut running = Vec::new();
     for log in logs {
-        for queue in client.queues(Some(&log)).unwrap_or_default().into_iter().filter(|queue| queue.reserved > 0) {
-            for job in client.pending(Some(&log), &queue.group, 0, PENDING_MAX).unwrap_or_default() {
+        for queue in client.queues(&log).unwrap_or_default().into_iter().filter(|queue| queue.reserved > 0) {
+            for job in client.pending(&log, &queue.group, 0, PENDING_MAX).unwrap_or_default() {
                 let name = JobName { log: log.clone(), queue: queue.group.clone(), offset: job.offset };
                 if matches!(job.state, PendingState::Reserved { .. }) && name != *own {
                     running.push((name, Duration::from_millis(job.running_ms.unwrap_or(0))));
