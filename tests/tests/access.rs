@@ -101,7 +101,11 @@ fn users_do_what_they_may_and_a_reload_changes_that_for_open_connections() {
     broker.reload();
     broker.wait_for_line("AUDIT action=USER_CHANGED user=shop");
     broker.wait_for_line("CONFIG_RELOADED changed=users");
-    assert!(shop.ping().is_ok() || shop.ping().is_ok(), "the hash has another salt, so the broker ends the connection");
+    let begun = std::time::Instant::now();
+    while shop.is_ready() {
+        assert!(begun.elapsed() < PATIENCE, "the hash has another salt, so the broker must end the connection");
+        std::thread::yield_now();
+    }
     let purged = shop.purge("orders", SeekTo::Position(Position::new(0, 1)));
     assert_eq!(purged, Ok(vec![Position::new(0, 1)]), "it signs in again when it connects");
 
