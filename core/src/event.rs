@@ -120,6 +120,8 @@ pub enum LinkEvent {
     Received(Vec<u8>),
     /// Nobody listens any more where the other broker was reached last.
     Refused,
+    /// The primary runs, but speaks another version of the link, as in the middle of an upgrade.
+    OtherVersion,
     /// The backend has tried the addresses of
     /// [`Broker::former_partner`](crate::broker::Broker::former_partner).
     Probed {

@@ -7,9 +7,8 @@ use plimsoll_tests::broker::{Broker, Connection, binary, injecting_binary, serve
 use plimsoll_tests::mount::Image;
 use plimsoll_tests::takeovers::under_load;
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader};
+use std::io::BufRead;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use std::{fs, thread};
@@ -228,35 +227,4 @@ fn superseded_after_a_publish(run: &Run, dir: &Path) -> Option<String> {
         "{reply}; `{only_here}`, HALTED, exit {code}; the export has exactly that message; another start of the first broker is refused with code {}",
         refused.status.code().unwrap_or(-1)
     ))
-}
-
-/// P18 and P19 with machines that wait.
-pub(crate) fn standbys(run: &Run) -> String {
-    let events = events();
-    let store = store(run);
-    // A standby is ready when it has taken over.
-    let waiting = ["1", "2"].map(|name| {
-        let data = run.scratch().join(name);
-        let args = ["--from", &store, "--standby", "--takeover-after", "15s"];
-        let mut command = serve(injecting_binary(), &data, &args);
-        let mut child = command.stdout(Stdio::piped()).spawn().expect("it can be run");
-        let lines = BufReader::new(child.stdout.take().expect("piped")).lines().map_while(Result::ok);
-        (child, lines)
-    });
-    let broker = with_store(run, &run.scratch().join("first"), &["--copy", &store]);
-    broker.wait_for_line("COPIES needed=1 complete=2");
-    let acknowledged = publish_until(&broker, &events, |_| broker.kill());
-    // Both look once a second, and the one that is too late would be ready a few seconds later.
-    thread::sleep(Duration::from_secs(30));
-    let ready = waiting.into_iter().filter_map(|(mut child, lines)| {
-        child.kill().expect("the child is ours");
-        child.wait().expect("the child is ours");
-        let lines: Vec<String> = lines.collect();
-        run.note(lines.join("\n"));
-        lines.iter().any(|line| line.starts_with("READY ")).then_some(())
-    });
-    let taken = ready.count();
-    let third = with_store(run, &run.scratch().join("third"), &["--from", &store]);
-    let found = found(run, third, &acknowledged);
-    format!("{taken} of 2 takes over; at least {ANSWERED} answered REPLICATED: {found}")
 }

@@ -93,8 +93,6 @@ cases! {
         "a copy in an object store (`file://`); a producer as above; ten brokers follow each other: SIGKILL, and the directory is removed or used again, or the next one takes over while the last one serves", copies::takeovers;
     superseded_broker: "lost machine", "P19",
         "the same; another broker takes over; the first one gets a message DURABLE, and finds out; `plimsoll export` there, from the offset that it names", copies::superseded;
-    standby: "lost machine", "P18, P19",
-        "the same; two standbys wait with `--takeover-after 15s`; a producer as above; SIGKILL", copies::standbys;
     store_ignores_conditions: "object store", "P19",
         "a mock of S3 begins to ignore `If-None-Match`; `doctor`; a takeover; a new broker on the empty store", stores::ignores_conditions;
     store_transient_faults: "object store", "P18, P19",
@@ -105,8 +103,6 @@ cases! {
         "all objects are deleted while a producer publishes REPLICATED", stores::emptied;
     store_damaged_content: "object store", "P7, P18",
         "the machine is lost, and one bit of an object with messages is flipped (`file://`); a takeover; `repair`", stores::damaged_content;
-    store_monitored_standby: "object store", "P19",
-        "a standby with `--http`; USR1 to the broker that serves; SIGKILL; 403 for a while; USR1 to the standby", stores::monitored_standby;
     consumer_redelivery_dedup_by_offset: "consumer", "P5, P6",
         "60 events; a consumer inserts each one into PostgreSQL with its offset as the key (`on conflict do nothing`), and sends an ACK after every 10; it crashes when it has applied 25; a second consumer continues", consumers::dedup_by_offset;
     control_consumer_without_dedup: "negative control", "P6",

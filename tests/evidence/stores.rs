@@ -3,7 +3,6 @@
 use crate::rig::Run;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, serve};
 use plimsoll_tests::s3::{Fault, MockS3, STORE};
-use plimsoll_tests::web::{get, page_of, request};
 use std::process::{Command, Output};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -161,33 +160,6 @@ pub(crate) fn emptied(run: &Run) -> String {
     run.note(format!("after {:?}", deleted.elapsed()));
     assert!(broker.wait_for_line("COPY_LOST").contains("emptied"));
     "no REPLICATED later than 20 s after that; `COPY_LOST` says that the store was emptied".into()
-}
-
-pub(crate) fn monitored_standby(run: &Run) -> String {
-    let (s3, broker) = replicating(run);
-    let mut standby =
-        Broker::launch(command(run, &s3, "second", &["--from", STORE, "--standby", "--http", "127.0.0.1:0"]), None);
-    let page = page_of(&standby.wait_for_line("PAGE "));
-    let shows = |line: &str| eventually(line, || get(&page, "/metrics").lines().any(|shown| shown == line));
-    let statuses = || ["GET /healthz", "GET /readyz"].map(|line| request(&page, line, &[], "").0);
-    ["plimsoll_standby 1", "plimsoll_ready 0", "plimsoll_standby_store_unavailable 0"].into_iter().for_each(shows);
-    assert!(get(&page, "/status.json").contains(r#""state":"standby""#));
-    let waiting = statuses();
-    broker.ask_to_take_over();
-    eventually("a warning", || broker.lines().iter().any(|line| line.contains("USR1 is ignored")));
-    let level = publish(&broker, 1);
-    drop(broker);
-    s3.inject("", Fault::Refuse(403, "AccessDenied"), ALWAYS);
-    shows("plimsoll_standby_store_unavailable 1");
-    s3.heal();
-    standby.ask_to_take_over();
-    standby.wait_until_ready();
-    assert_has(&standby, 2);
-    shows("plimsoll_standby 0");
-    format!(
-        "`/healthz` and `/readyz`: {waiting:?}, then {:?}; the broker answers {level} after USR1; a metric shows the 403",
-        statuses()
-    )
 }
 
 pub(crate) fn damaged_content(run: &Run) -> String {

@@ -373,9 +373,7 @@ impl Shell {
                 // Ignore what depends on the environment: in a terminal the shell prints "[1]+ Killed" instead, and the
                 // temporary directory may be in memory.
                 Ok(came)
-                    if ["bash: line ", "WARN ", "PAGE ", "COPIED_AHEAD "]
-                        .iter()
-                        .any(|start| came.starts_with(start))
+                    if ["bash: line ", "WARN ", "PAGE "].iter().any(|start| came.starts_with(start))
                         || of_repository => {}
                 // A command shows its progress if the machine is slow.
                 Ok(came) if came.starts_with("plimsoll ") && came.contains(" of ") && came.contains(" left") => {}

@@ -20,7 +20,6 @@ fn the_check_refuses_what_a_start_refuses_and_writes_nothing() {
         ("--tls-cert file --tls-key file", "has no certificate"),
         ("--listen unix:missing/socket", "does not exist"),
         ("--copies-needed 2", "at most 1"),
-        ("--standby", "--from"),
         ("--data file", "not a directory"),
         ("--data .", "file"),
         ("--copy missing/copy", "parent does not exist"),

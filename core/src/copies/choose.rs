@@ -52,8 +52,6 @@ pub struct ConfiguredStore {
     pub name: String,
     /// Whether to take over from the store if no directory has messages.
     pub take_over: bool,
-    /// The last heartbeat that a standby has seen. A newer one in the store cancels the takeover.
-    pub last_sign: Option<String>,
 }
 
 /// A directory to choose from.
@@ -238,7 +236,7 @@ async fn ask_store(
             reasons(configured)
         ))),
         (Some(before), true) => {
-            let taken = take_over(io, id, before, configured.entropy, store.last_sign.as_deref(), pair).await;
+            let taken = take_over(io, id, before, configured.entropy, pair).await;
             taken.map_err(|error| match error {
                 ResyncError::Source(error) => ChoiceError::Unclear(format!("{name} can't be taken over: {error}")),
                 ResyncError::Destination(error) => {

@@ -39,8 +39,6 @@ mod run;
 pub mod settings_file;
 mod stall;
 pub(crate) mod stamps;
-mod standby;
-mod standby_schedule;
 pub(crate) mod start;
 pub(crate) mod store;
 mod store_lag;
@@ -56,8 +54,6 @@ pub(crate) use make::make_copy;
 pub use mirror::Succession;
 pub(crate) use mirror::{ConfirmedState, HOME};
 pub(crate) use run::{RunNotBegun, begin_run, end_run};
-pub use standby::Standby;
-pub use standby_schedule::{CopyAheadSchedule, StandbyAction, TakeoverSchedule};
 pub(crate) use take_over::show_life;
 pub(crate) use transfer::{ResyncError, copy_unforced, force_names, list};
 

@@ -3,9 +3,7 @@
 use super::direct::replay;
 use super::mirror::{ConfirmedState, Succession};
 use super::store::{read_stamp, read_text};
-use super::transfer::{
-    ResyncError, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, keep_only, list, make_dirs,
-};
+use super::transfer::{ResyncError, bring, copy_failed, finish_exchange, force_names, keep_only, list, make_dirs};
 use crate::config::Config;
 use crate::effect::{CopyId, Effect, FieldValue, IoError, IoErrorKind, Report};
 use crate::format::alive::PairHeartbeat;
@@ -32,39 +30,18 @@ use core::task::{Poll, ready};
 const COPIED_AT_ONCE: usize = 96;
 const HEARTBEAT_NS: u64 = 4_000_000_000;
 
-/// Copies closed segments from the store into the empty `--data` directory while another broker uses the store, so that
-/// a takeover has less to copy later. Returns how many were copied. Files that are there already are not checked:
-/// [`take_over`] compares them.
-///
-/// What is on disk if this is interrupted: `topics.new`, which no start serves.
-pub(super) async fn copy_ahead(io: &Io, id: CopyId) -> Result<u64, ResyncError> {
-    let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
-    let (dirs, paths) = list(&store, layout::TOPICS).await.map_err(ResyncError::Source)?;
-    let closed: Vec<String> = closed_segments(&paths).into_iter().collect();
-    let there = keep_only(&to, &dirs, &closed).await.map_err(ResyncError::Destination)?;
-    make_dirs(&to, &dirs).await.map_err(ResyncError::Destination)?;
-    let mut copied = 0;
-    // One file at a time: a standby has time, and the serving broker has priority.
-    for path in closed.iter().filter(|path| !there.contains(*path)) {
-        copied += u64::from(copy(&store, &to, path).await?);
-    }
-    Ok(copied)
-}
-
 /// Copies everything from the store into the empty `--data` directory, and makes that directory the store's owner.
 ///
 /// What is on disk if this is interrupted: until the new id is in the store, the old broker can go on, and this
 /// directory counts as empty. Afterwards the store belongs to a directory that counts as empty, and the next attempt
 /// takes over from it.
 ///
-/// `last_sign`: the last heartbeat that the standby saw. The takeover fails if the store has another one. `pair`: what
-/// the standby of a pair knows.
+/// `pair`: what the standby of a pair knows.
 pub(super) async fn take_over(
     io: &Io,
     id: CopyId,
     before: Membership,
     set: LogId,
-    last_sign: Option<&str>,
     pair: Option<&Succession>,
 ) -> Result<(), ResyncError> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
@@ -84,7 +61,9 @@ pub(super) async fn take_over(
     // Crash story: two standbys took over at the same time. One read the last heartbeat before the other had written
     // its own, and then forced its own disk for seconds. Its claim fenced the other one, which was serving by then. So
     // the heartbeat is read at the last moment.
-    if is_used_again(&store, before, last_sign, pair).await.map_err(ResyncError::Source)? {
+    if let Some(pair) = pair
+        && is_used_again(&store, before, pair).await.map_err(ResyncError::Source)?
+    {
         let detail = "a broker uses it again, so the standby does not take over".into();
         return Err(ResyncError::Source(IoError { kind: IoErrorKind::Other, detail }));
     }
@@ -214,15 +193,7 @@ async fn check_not_put_back(store: &Io, before: Membership, pair: &Succession) -
     if is_put_back { Err(IoError { kind: IoErrorKind::Other, detail: detail.into() }) } else { Ok(()) }
 }
 
-async fn is_used_again(
-    store: &Io,
-    before: Membership,
-    last_sign: Option<&str>,
-    pair: Option<&Succession>,
-) -> IoResult<bool> {
-    let Some(pair) = pair else {
-        return Ok(last_sign.is_some() && last_sign != read_text(store, layout::ALIVE).await?.as_deref());
-    };
+async fn is_used_again(store: &Io, before: Membership, pair: &Succession) -> IoResult<bool> {
     let from = pair.known().from;
     let last_write = pair.known().last_write.clone();
     Ok(from != Some(before.set) || (last_write.is_some() && last_write != store.last_write().await?))

@@ -67,6 +67,8 @@ pub(crate) struct Link {
     pub(super) set_aside: u64,
     /// The last message of the other broker, and when it came.
     last: Option<(LinkMessage, Instant)>,
+    /// When the standby last found a primary with another version of the link.
+    other_version_at: Option<Instant>,
     /// See [`LinkMessage::settings`].
     pub(super) settings: String,
     /// On a standby: its own settings, from which `settings` is rendered.
@@ -87,6 +89,7 @@ impl Link {
         match event {
             LinkEvent::Connected { own_address } => self.own_addresses.default = own_address,
             LinkEvent::Listeners(listeners) => self.own_addresses.listeners = listeners,
+            LinkEvent::OtherVersion => self.other_version_at = Some(now),
             LinkEvent::Refused | LinkEvent::Probed { .. } => {}
             LinkEvent::Received(bytes) => {
                 let mut message = LinkMessage::parse(&bytes)?;
@@ -196,6 +199,11 @@ impl Link {
     /// The other broker's last message, if that is recent and does not say that the broker has stopped.
     pub(super) fn partner(&self, now: Instant) -> Option<&LinkMessage> {
         self.last().filter(|last| last.state != PeerState::Stopped && self.quiet_ms(now) < Some(LINKED_MS))
+    }
+
+    /// Whether the primary runs, and can't be heard only because of its version.
+    pub(super) fn has_other_version(&self, now: Instant) -> bool {
+        self.other_version_at.is_some_and(|at| now.ms_since(at) < LINKED_MS)
     }
 
     /// Tells the operator whether a takeover could happen now.

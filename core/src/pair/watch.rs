@@ -190,6 +190,10 @@ impl FailureDetector {
         if self.has_takeover_failed && self.silent_ms >= after_ms * outage_factor {
             return Some(TakeoverReason::Again);
         }
+        // A primary with another version of the link sends no message.
+        if heard.is_none() && self.has_served && self.is_refused && self.silent_ms >= after_ms * outage_factor {
+            return Some(TakeoverReason::Ended);
+        }
         if let Some((message, quiet_ms)) = heard {
             let has_ended = self.is_refused && self.has_served && message.state != PeerState::Halted;
             let limit_ms = after_ms * if has_ended { 1 } else { factor } * outage_factor;

@@ -53,13 +53,14 @@ pub(crate) const DATA: &str = "plimsoll-data";
 /// A standby takes over by itself, and must not read for long before it serves.
 const DEFAULTS_IN_PAIR: [(&str, &str); 2] = [("takeover-after", "4s"), ("check-before-ready", "64MiB")];
 
+const USE_PAIR: &str = "give both machines --pair URL, in place of --copy URL and --from";
+
 fn defaults() -> ProcessOptions {
     ProcessOptions {
         data: DATA.into(),
         copies: Vec::new(),
         store: None,
         from: None,
-        standby: false,
         takeover_after_ms: 0,
         copies_needed: Needed::default(),
         listen: vec!["127.0.0.1:7717".into()],
@@ -85,7 +86,7 @@ fn defaults() -> ProcessOptions {
 }
 
 /// What the broker does not know: paths, addresses, threads.
-fn of_process() -> [Setting; 25] {
+fn of_process() -> [Setting; 24] {
     [
         text(
             "data",
@@ -175,15 +176,8 @@ fn of_process() -> [Setting; 25] {
             },
         ),
         number(
-            "standby",
-            "With --from, and without messages in --data: wait, and take over when the signal USR1 comes, or after --takeover-after",
-            (Unit::Words(&["off", "on"]), 0..=1),
-            |options| options.standby.into(),
-            |options, number| options.standby = number == 1,
-        ),
-        number(
             "takeover-after",
-            "With --pair or --standby: take over when the broker that uses the store was silent for so long",
+            "With --pair: take over when the primary was silent for so long",
             (Unit::Or("off", &Unit::Milliseconds), 0..=86_400_000),
             |options| options.takeover_after_ms,
             |options, number| options.takeover_after_ms = number,
@@ -580,6 +574,7 @@ impl ResolvedSettings {
             let meant = SETTINGS.iter().find(|setting| plain(setting.name) == plain(name));
             let advice = match meant {
                 Some(setting) => format!("it is called {}", setting.name),
+                None if name == "standby" => USE_PAIR.into(),
                 None => "`plimsoll config show` lists them".into(),
             };
             return Err(format!("{origin}: there is no setting {name}; {advice}"));
@@ -608,6 +603,10 @@ impl ResolvedSettings {
 /// # Errors
 /// One line: where, which setting, what is wrong with it.
 pub(crate) fn resolve(given: &CommandLineSettings) -> Result<ResolvedSettings, String> {
+    // An unknown variable has no effect. Without this one, `--from` would take over from a broker that serves.
+    if env::var_os(variable("standby")).is_some_and(|value| value != "off") {
+        return Err(format!("{}: there is no setting standby; {USE_PAIR}", variable("standby")));
+    }
     let mut resolved = ResolvedSettings { options: defaults(), origins: vec![Origin::Default; SETTINGS.len()] };
     if let Some(path) = &given.file {
         let text = text::read_file(path, text::SMALL_FILE_BYTES_MAX)
@@ -800,6 +799,10 @@ mod tests {
     fn a_mistake_says_where_and_what() {
         for (text, sentence) in [
             ("\nsegment_bytes = 5\n", "plimsoll.conf:2: there is no setting segment_bytes; it is called segment-bytes"),
+            (
+                "standby = true\n",
+                "plimsoll.conf:1: there is no setting standby; give both machines --pair URL, in place of --copy URL and --from",
+            ),
             ("fast = true\n", "plimsoll.conf:1: there is no setting fast; `plimsoll config show` lists them"),
             ("segment-bytes = 5\n", "plimsoll.conf:1: segment-bytes must be 512 to 1TiB, not 5"),
             ("gather = 5\n", "plimsoll.conf:1: gather must be a time like 500ms, 30s or 5m, not 5"),

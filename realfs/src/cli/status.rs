@@ -8,7 +8,7 @@ use super::table::{Column, Table, When};
 use super::transactions::{self, Blocker, duration_cell};
 use super::{escape, pair, topic_names};
 use crate::ages::value;
-use plimsoll_client::{Client, Error, Measured, TopicStatus};
+use plimsoll_client::{Client, Error, Measured, TopicStatus, addresses};
 use plimsoll_core::copies::PairPromise;
 use plimsoll_core::pair::PairStatus;
 use std::collections::BTreeMap;
@@ -58,7 +58,7 @@ fn status_of_standby(args: &Args, error: Error) -> Result<(), Failure> {
     let Some((_, standby)) = args.connection.standby()? else { return Err(error.into()) };
     describe_pair(&standby).iter().try_for_each(|line| say(escape::text(line)))?;
     // Of several addresses one should have served.
-    if matches!(error, Error::Connect { .. }) { Err(error.into()) } else { Ok(()) }
+    if addresses(&args.connection.address).len() > 1 { Err(error.into()) } else { Ok(()) }
 }
 
 fn status(args: &Args) -> Result<(), Failure> {
@@ -184,6 +184,7 @@ fn broker_notes(all: &[Measured]) -> Vec<String> {
 fn describe_pair(pair: &PairStatus) -> Vec<String> {
     let (own, other) = if pair.is_primary { ("primary", "standby") } else { ("standby", "primary") };
     let partner = match (pair.partner.as_str(), pair.is_linked) {
+        ("", _) if pair.obstacle.is_empty() => format!("the {other} has another version, so upgrade it"),
         ("", _) => format!("it has not heard of a {other}"),
         (address, true) => format!("the {other} is {address}"),
         (address, false) => format!("the {other} was {address}"),

@@ -32,11 +32,7 @@ pub(crate) enum StandbyState {
 pub(crate) struct StandbyStatus(Arc<Mutex<(StandbyState, Option<PairStatus>)>>);
 
 impl StandbyStatus {
-    pub(crate) fn set(&self, state: StandbyState) {
-        self.set_in_pair(state, None);
-    }
-
-    pub(crate) fn set_in_pair(&self, state: StandbyState, pair: Option<PairStatus>) {
+    pub(crate) fn set(&self, state: StandbyState, pair: Option<PairStatus>) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = (state, pair);
     }
 

@@ -9,13 +9,11 @@ use super::directory::{Directory, DirectoryError, named_twice};
 use super::disk::FailedForce;
 use super::options::ProcessOptions;
 use super::report::{LogFormat, shell_word};
-use super::store::{FirstRead, Store, is_address};
+use super::store::{Store, is_address};
 use super::{Disk, descriptors, mounts};
 use mio::Waker;
 use plimsoll_core::broker::Broker;
-use plimsoll_core::copies::{
-    Choice, Chooser, ConfiguredDirectory, ConfiguredPlaces, ConfiguredStore, Location, Standby,
-};
+use plimsoll_core::copies::{Choice, Chooser, ConfiguredDirectory, ConfiguredPlaces, ConfiguredStore, Location};
 use plimsoll_core::effect::{Completion, CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
 use plimsoll_core::event::Event;
 use plimsoll_core::recovery::Tool;
@@ -29,9 +27,6 @@ use std::{io, thread};
 
 /// How long a start waits for a disk before it goes on without it. Some disks need this to begin to turn.
 const PATIENCE: Duration = Duration::from_secs(30);
-
-/// How often a wait checks whether it is over.
-const LOOK: Duration = Duration::from_millis(100);
 
 /// Everything that a broker serves from.
 pub(super) struct Directories {
@@ -96,16 +91,8 @@ pub(super) enum OpenError {
     Unusable(String),
 }
 
-/// The last sign of life that a standby has read in the store.
-#[derive(Clone)]
-pub(super) struct LastSign {
-    pub(super) heartbeat: String,
-    /// The heartbeat does not show another standby that has claimed the store, and has not written its own yet.
-    pub(super) read: FirstRead,
-}
-
-/// Opens and locks all directories. `last_sign`: for a standby that takes over.
-pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Result<OpenDirectories, OpenError> {
+/// Opens and locks all directories.
+pub(super) fn open(options: &ProcessOptions) -> Result<OpenDirectories, OpenError> {
     let paths: Vec<PathBuf> = [options.data.clone()].into_iter().chain(options.copies.iter().cloned()).collect();
     let results = open_all(&paths);
     for (path, result) in paths.iter().zip(&results) {
@@ -115,8 +102,7 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
         }
     }
     let mut opened = BTreeMap::new();
-    let (heartbeat, first_read) = last_sign.map(|sign| (sign.heartbeat, sign.read)).unzip();
-    let store = store(options, heartbeat).map_err(OpenError::Unusable)?;
+    let store = store(options).map_err(OpenError::Unusable)?;
     let mut given = ConfiguredPlaces {
         directories: Vec::new(),
         needed: options.copies_needed,
@@ -143,7 +129,7 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
     let mut copies = Copies::start(&paths, &opened, options.disk_threads, descriptors::for_copies(options))
         .map_err(|error| OpenError::Unusable(format!("cannot start threads for the disks: {error}")))?;
     if let Some(store) = &store {
-        copies.open_store(&store.name, CopyId(paths.len() as u32), first_read).map_err(OpenError::Unusable)?;
+        copies.open_store(&store.name, CopyId(paths.len() as u32)).map_err(OpenError::Unusable)?;
     }
     Ok(OpenDirectories { paths, opened, given, copies, lacks_mount })
 }
@@ -176,7 +162,7 @@ impl OpenDirectories {
         let OpenDirectories { paths, mut opened, given, mut copies, .. } = self;
         let (directories, store) = (given.directories.clone(), given.store.clone());
         let patience = if directories.len() == 1 && store.is_none() { Duration::MAX } else { PATIENCE };
-        let choice = match copies.run(chooser(given), patience, &|| false, &|report| options.log.print(report)) {
+        let choice = match copies.run(chooser(given), patience, &|report| options.log.print(report)) {
             Ok(choice) => choice,
             Err(sentence) => {
                 for (copy, directory) in &opened {
@@ -230,43 +216,19 @@ pub(crate) fn address_of(copy: &Path) -> String {
     absolute.map_or_else(|| text.into_owned(), |path| path.to_string_lossy().into_owned())
 }
 
-/// A standby copies from the store what does not change any more, into its directory. Returns how many files it has copied. Gives up when it `is_over`.
-pub(super) fn copy_ahead(
-    data: &Path,
-    disk_threads: usize,
-    address: &str,
-    is_over: &dyn Fn() -> bool,
-) -> Result<u64, String> {
-    const STORE: CopyId = CopyId(1);
-    let paths = [data.to_path_buf()];
-    let directory = Directory::open_free(data).map_err(|unopened| match unopened {
-        DirectoryError::NotFree(sentence) | DirectoryError::InUse(sentence) | DirectoryError::Unusable(sentence) => {
-            sentence
-        }
-    })?;
-    let opened = BTreeMap::from([(CopyId(0), directory)]);
-    let copies = Copies::start(&paths, &opened, disk_threads, descriptors::raise_limit() / 4);
-    let mut copies = copies.map_err(|error| format!("cannot start threads: {error}"))?;
-    copies.open_store(address, STORE, None)?;
-    let copied = copies.run(Standby::copy_ahead(STORE), PATIENCE, is_over, &|_| {});
-    copies.give_up(CopyId(0));
-    copied
-}
-
 /// The object store that was named, in `--copy`, `--from` or `--pair`.
-pub(super) fn store(options: &ProcessOptions, last_sign: Option<String>) -> Result<Option<ConfiguredStore>, String> {
+pub(super) fn store(options: &ProcessOptions) -> Result<Option<ConfiguredStore>, String> {
     if let Some(name) = &options.pair {
-        return Ok(Some(ConfiguredStore { name: name.clone(), take_over: false, last_sign }));
+        return Ok(Some(ConfiguredStore { name: name.clone(), take_over: false }));
     }
     match (&options.store, &options.from) {
         (Some(copy), Some(from)) if copy != from => {
             Err(format!("--copy {copy} and --from {from} are two object stores; a broker can use one"))
         }
-        (copy, from) => Ok(copy.as_ref().or(from.as_ref()).map(|name| ConfiguredStore {
-            name: name.clone(),
-            take_over: from.is_some(),
-            last_sign,
-        })),
+        (copy, from) => Ok(copy
+            .as_ref()
+            .or(from.as_ref())
+            .map(|name| ConfiguredStore { name: name.clone(), take_over: from.is_some() })),
     }
 }
 
@@ -421,9 +383,9 @@ impl Copies {
         })
     }
 
-    fn open_store(&mut self, address: &str, copy: CopyId, first_read: Option<FirstRead>) -> Result<(), String> {
+    fn open_store(&mut self, address: &str, copy: CopyId) -> Result<(), String> {
         let Spawner { tell, waker, .. } = self.spawner.clone();
-        let store = Store::open_since(address, first_read, move |completed| {
+        let store = Store::open(address, move |completed| {
             // The broker has ended if nobody takes this.
             completed.into_iter().for_each(|completion| drop(tell.send(completion)));
             if let Some(waker) = waker.get() {
@@ -434,14 +396,8 @@ impl Copies {
         Ok(())
     }
 
-    /// Runs a task of the core. A directory that does not answer for so long is given up. `is_over`: nobody needs the result any more.
-    fn run<T>(
-        &mut self,
-        mut tool: Tool<T>,
-        patience: Duration,
-        is_over: &dyn Fn() -> bool,
-        print: &dyn Fn(&Report),
-    ) -> Result<T, String> {
+    /// Runs a task of the core. A directory that does not answer for so long is given up.
+    fn run<T>(&mut self, mut tool: Tool<T>, patience: Duration, print: &dyn Fn(&Report)) -> Result<T, String> {
         let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
         let mut pending = BTreeMap::new();
         let mut event = Event::Start;
@@ -459,16 +415,7 @@ impl Copies {
             if let Some(ended) = ended {
                 return ended;
             }
-            let since = Instant::now();
-            let completion = loop {
-                match self.done.recv_timeout(LOOK) {
-                    Ok(completion) => break Some(completion),
-                    Err(_) if is_over() => return Err("nobody needs it any more".into()),
-                    Err(_) if since.elapsed() < patience => {}
-                    Err(_) => break None,
-                }
-            };
-            let (id, result) = match completion {
+            let (id, result) = match self.done.recv_timeout(patience).ok() {
                 Some(completion) => completion,
                 None => {
                     let (id, copy) = pending.pop_first().ok_or("it waits for nothing; this is a bug")?;

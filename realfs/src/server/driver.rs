@@ -389,6 +389,7 @@ impl<'a> Driver<'a> {
                     self.tell(Event::Link(LinkEvent::Connected { own_address: self.own_address(ip, clients) }));
                 }
                 LinkNews::Message(bytes) => self.tell(Event::Link(LinkEvent::Received(bytes))),
+                LinkNews::OtherVersion => self.tell(Event::Link(LinkEvent::OtherVersion)),
                 LinkNews::Refused => self.tell(Event::Link(LinkEvent::Refused)),
             }
         }
@@ -401,7 +402,7 @@ impl<'a> Driver<'a> {
                 Some(silent_ms) => StandbyState::Watching(Duration::from_millis(silent_ms)),
                 None => StandbyState::NoStore,
             };
-            status.set_in_pair(state, self.broker.pair_status());
+            status.set(state, self.broker.pair_status());
         }
     }
 

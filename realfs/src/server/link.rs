@@ -5,12 +5,14 @@
 //!
 //! These threads also open the connection for direct replication (`relay.rs`), and hand it to the event loop.
 
-use super::relay::{self, RelayConnection};
-use super::sealed::{self, EncryptedStream, Greetings};
+use super::link_stream::{self, LinkReceiver, LinkSender};
+use super::pair_tls::{self, Purpose};
+use super::relay::RelayConnection;
 use mio::Waker;
 use plimsoll_core::pair::LinkTarget;
+use rustls::Connection;
 use std::collections::VecDeque;
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Shutdown, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -33,6 +35,7 @@ pub(super) enum LinkNews {
     Connected(IpAddr),
     Message(Vec<u8>),
     Refused,
+    OtherVersion,
 }
 
 /// It lasts as long as the process.
@@ -206,9 +209,8 @@ impl Shared {
         let open = || {
             let mut stream = TcpStream::connect_timeout(&primary, CONNECT)?;
             prepare(&stream)?;
-            stream.write_all(relay::GREETING)?;
-            sealed::skip_greeting(&mut stream)?;
-            RelayConnection::open(stream, &target.key, true)
+            let tls = pair_tls::open(&mut stream, Purpose::Relay, &target.key)?;
+            RelayConnection::new(stream, tls)
         };
         match open() {
             Ok(relay) => self.state().hand_over(relay, target),
@@ -217,12 +219,20 @@ impl Shared {
         self.state().is_dialling_relay = false;
     }
 
-    /// Returns whether there was a connection, when that has ended.
+    /// Returns whether the primary was there, when the connection has ended.
     fn try_address(self: &Arc<Shared>, address: &str, target: &LinkTarget) -> bool {
         for resolved in address.to_socket_addrs().into_iter().flatten() {
             match TcpStream::connect_timeout(&resolved, CONNECT).and_then(|stream| open_dialled(stream, target)) {
                 Ok(opened) => {
                     self.serve(opened, target, Some(address));
+                    return true;
+                }
+                Err(error) if error.kind() == ErrorKind::Unsupported => {
+                    let mut state = self.state();
+                    if state.target.as_ref() == Some(target) {
+                        state.reached = Some(address.to_owned());
+                        state.tell(LinkNews::OtherVersion);
+                    }
                     return true;
                 }
                 Err(error) => {
@@ -262,7 +272,7 @@ impl Shared {
         self.changed.notify_all();
     }
 
-    fn send(&self, number: u64, mut sending: EncryptedStream) {
+    fn send(&self, number: u64, mut sending: LinkSender) {
         loop {
             let is_idle = |state: &mut State| state.has_connection(number) && state.outbox.is_none();
             let (mut state, _) =
@@ -273,7 +283,7 @@ impl Shared {
             let Some(message) = state.outbox.take() else { continue };
             state.is_sending = true;
             drop(state);
-            let sent = sending.send(message);
+            let sent = sending.send(&message);
             self.state().is_sending = false;
             self.changed.notify_all();
             // The other side then falls silent, which ends the connection.
@@ -287,8 +297,8 @@ impl Shared {
 struct OpenLink {
     stream: TcpStream,
     own_ip: IpAddr,
-    sending: EncryptedStream,
-    receiving: EncryptedStream,
+    sending: LinkSender,
+    receiving: LinkReceiver,
 }
 
 enum Incoming {
@@ -304,20 +314,19 @@ fn prepare(stream: &TcpStream) -> io::Result<()> {
 
 fn open_accepted(mut stream: TcpStream, target: &LinkTarget) -> io::Result<Incoming> {
     prepare(&stream)?;
-    let greetings = sealed::greet(&mut stream)?;
-    Ok(match &greetings.other {
-        relay::GREETING => Incoming::Relay(Box::new(RelayConnection::open(stream, &target.key, false)?)),
-        _ => Incoming::Link(Box::new(open(stream, &greetings, target, false)?)),
+    Ok(match pair_tls::accept(&mut stream, &target.key)? {
+        (Purpose::Relay, tls) => Incoming::Relay(Box::new(RelayConnection::new(stream, tls)?)),
+        (Purpose::Link, tls) => Incoming::Link(Box::new(open(stream, tls)?)),
     })
 }
 
 fn open_dialled(mut stream: TcpStream, target: &LinkTarget) -> io::Result<OpenLink> {
     prepare(&stream)?;
-    let greetings = sealed::greet(&mut stream)?;
-    open(stream, &greetings, target, true)
+    let tls = pair_tls::open(&mut stream, Purpose::Link, &target.key)?;
+    open(stream, tls)
 }
 
-fn open(stream: TcpStream, greetings: &Greetings, target: &LinkTarget, has_dialled: bool) -> io::Result<OpenLink> {
-    let (sending, receiving) = sealed::handshake(stream.try_clone()?, greetings, &target.key, has_dialled)?;
+fn open(stream: TcpStream, tls: Connection) -> io::Result<OpenLink> {
+    let (sending, receiving) = link_stream::split(&stream, tls)?;
     Ok(OpenLink { own_ip: stream.local_addr()?.ip().to_canonical(), stream, sending, receiving })
 }

@@ -19,8 +19,6 @@ pub(crate) struct ProcessOptions {
     pub(crate) store: Option<String>,
     /// The object store from which to take over, if there are no messages in the directories.
     pub(crate) from: Option<String>,
-    /// If there are no messages in the directories, wait before taking over.
-    pub(crate) standby: bool,
     /// How long a standby waits when the other broker is silent. 0: until somebody asks for it.
     pub(crate) takeover_after_ms: u64,
     /// How many directories must have a message before it is answered `REPLICATED`.

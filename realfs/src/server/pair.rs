@@ -38,7 +38,7 @@ pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
             _ => return Ok(0),
         };
         process.draw_entropy()?;
-        let opened = copies::open(&process.options, None);
+        let opened = copies::open(&process.options);
         match opened
             .and_then(|opened| opened.choose(|given| Chooser::in_pair(given, succession.clone()), &process.options))
         {
@@ -90,7 +90,7 @@ fn stand_by(
     succession: &Succession,
 ) -> Result<Option<Decision>, Refusal> {
     process.draw_entropy()?;
-    let opened = match copies::open(&process.options, None) {
+    let opened = match copies::open(&process.options) {
         Ok(opened) => opened,
         Err(OpenError::Unsafe(reason)) => return Ok(Some(Decision::Refuse(reason))),
         Err(OpenError::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),

@@ -1,6 +1,6 @@
 //! Finds out whether the other machine of a pair runs, for a broker that was started without `--pair`.
 
-use super::sealed::GREETING;
+use super::pair_tls::GREETING_START;
 use mio::Waker;
 use std::io::Read;
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
@@ -65,7 +65,7 @@ fn is_link(address: SocketAddr) -> bool {
     let mut received = Vec::new();
     let read = TcpStream::connect_timeout(&address, PATIENCE).and_then(|stream| {
         stream.set_read_timeout(Some(PATIENCE))?;
-        stream.take(GREETING.len() as u64).read_to_end(&mut received)
+        stream.take(GREETING_START.len() as u64).read_to_end(&mut received)
     });
-    read.is_ok() && (received.is_empty() || received == GREETING)
+    read.is_ok() && (received.is_empty() || received == GREETING_START)
 }

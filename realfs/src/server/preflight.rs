@@ -3,18 +3,15 @@
 use super::listener::{self, UNIX};
 use super::options::{HttpAddress, ProcessOptions};
 use super::secure::{self, SecurityFiles};
-use super::store::Monitor;
+use super::store::Store;
 use super::{copies, directory};
 use plimsoll_core::access::exposure;
 use plimsoll_core::config;
-use plimsoll_core::copies::{Needed, Standby};
+use plimsoll_core::copies::Needed;
 use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::Path;
-
-/// So long a standby waits at least. Otherwise a sign of life that is a little late would be enough for a takeover.
-const TAKEOVER_AFTER_MS_MIN: u64 = 15_000;
 
 const SECURE_IT: &str = "use --users, --tls-cert and --tls-key (PLIMSOLL_USERS, PLIMSOLL_TLS_CERT, PLIMSOLL_TLS_KEY), \
     or say --insecure (PLIMSOLL_INSECURE=on) if that is wanted";
@@ -22,7 +19,6 @@ const SECURE_IT: &str = "use --users, --tls-cert and --tls-key (PLIMSOLL_USERS, 
 /// Refuses what `serve` would. A port or a directory that is in use is no error: the broker may be running.
 pub(crate) fn check(options: &ProcessOptions) -> Result<(), String> {
     let secured = settings(options)?;
-    store_to_wait_for(options)?;
     for address in &options.listen {
         let is_local = is_local(address).map_err(|error| format!("--listen {address}: {error}"))?;
         client_exposure(options, &secured, address, is_local)?;
@@ -35,9 +31,9 @@ pub(crate) fn check(options: &ProcessOptions) -> Result<(), String> {
         }
     }
     distinct_addresses(options)?;
-    if let Some(given) = copies::store(options, None)?.filter(|_| !cfg!(feature = "store")) {
+    if let Some(given) = copies::store(options)?.filter(|_| !cfg!(feature = "store")) {
         // Without the feature this only refuses. A real store is not contacted.
-        Monitor::open(&given.name)?;
+        Store::open(&given.name, drop)?;
     }
     directories(options)
 }
@@ -58,8 +54,8 @@ pub(super) fn settings(options: &ProcessOptions) -> Result<SecurityFiles, String
 }
 
 fn pair_settings(options: &ProcessOptions) -> Result<(), String> {
-    if options.store.is_some() || options.from.is_some() || options.standby {
-        return Err("--pair takes the place of --copy URL, --from and --standby; leave those out".into());
+    if options.store.is_some() || options.from.is_some() {
+        return Err("--pair takes the place of --copy URL and --from; leave those out".into());
     }
     if (1..config::TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
         return Err(
@@ -73,20 +69,6 @@ fn pair_settings(options: &ProcessOptions) -> Result<(), String> {
         listener::resolve(address).map_err(|_| format!("--pair-listen {address}: write host:port, or auto"))?;
     }
     Ok(())
-}
-
-/// The store of the other broker, if this process has to wait as a standby.
-pub(super) fn store_to_wait_for(options: &ProcessOptions) -> Result<Option<String>, String> {
-    let copies = std::fs::read(options.data.join(layout::COPIES)).ok();
-    let has_messages = Standby::has_messages(options.data.join(layout::FORMAT).exists(), copies.as_deref());
-    if !options.standby || has_messages {
-        return Ok(None);
-    }
-    let from = options.from.as_ref().ok_or("--standby needs --from, the store of the other broker")?;
-    if (1..TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
-        return Err("--takeover-after must be at least 15s: the other broker writes a heartbeat every 5 seconds".into());
-    }
-    Ok(Some(from.clone()))
 }
 
 /// What `--insecure` exposes at an address for clients. Without that flag it is an error.

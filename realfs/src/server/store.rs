@@ -1,9 +1,9 @@
 //! The copy in an object store. The default build has none, because the libraries for it take longer to compile than everything else.
 
 #[cfg(not(feature = "store"))]
-pub(crate) use not_built_in::{Checked, FirstRead, Monitor, Store, check, measure_puts, remove_all};
+pub(crate) use not_built_in::{Checked, Store, check, measure_puts, remove_all};
 #[cfg(feature = "store")]
-pub(crate) use plimsoll_store::{Checked, FirstRead, Monitor, Store, check, measure_puts, remove_all};
+pub(crate) use plimsoll_store::{Checked, Store, check, measure_puts, remove_all};
 
 /// Whether a text is the address of a store, and not the path of a directory.
 pub(crate) fn is_address(text: &str) -> bool {
@@ -16,9 +16,6 @@ mod not_built_in {
     use plimsoll_core::effect::{Completion, Effect, EffectId};
     use std::time::Duration;
 
-    #[derive(Clone, Default)]
-    pub(crate) struct FirstRead {}
-
     pub(crate) enum Store {}
 
     impl Store {
@@ -29,31 +26,7 @@ mod not_built_in {
             Err(refusal(address))
         }
 
-        pub(crate) fn open_since(
-            address: &str,
-            _: Option<FirstRead>,
-            _: impl Fn(Vec<Completion>) + Send + Sync + 'static,
-        ) -> Result<Store, String> {
-            Err(refusal(address))
-        }
-
         pub(crate) fn submit(&self, _: Vec<(EffectId, Effect)>) {
-            match *self {}
-        }
-    }
-
-    pub(crate) enum Monitor {}
-
-    impl Monitor {
-        pub(crate) fn open(address: &str) -> Result<Monitor, String> {
-            Err(refusal(address))
-        }
-
-        pub(crate) fn last_write(&mut self, _: &dyn Fn() -> bool) -> Result<Option<String>, String> {
-            match *self {}
-        }
-
-        pub(crate) fn logged_bytes(&self) -> u64 {
             match *self {}
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::claim::Claim;
 use crate::content::Ledger;
-use crate::errors::{changes_too_fast, fenced, from_database, not_claimed};
+use crate::errors::{changes_too_fast, from_database, not_claimed};
 use crate::inventory::{ATTEMPTS, Inventory, refuse_foreign};
 use crate::place::StoreLocation;
 use crate::verify::{READ_AHEAD_BYTES, snapshot_reader};
@@ -12,18 +12,10 @@ use plimsoll_core::effect::IoError;
 use slatedb::config::ScanOptions;
 use slatedb::db_cache::moka::{MokaCache, MokaCacheOptions};
 use slatedb::{CacheTarget, DbCacheManagerOps, DbReader, DbSnapshot, ErrorKind};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 /// What the database has read stays in memory up to this size.
 const CACHE_BYTES: u64 = 32 << 20;
-
-/// Remembers whose claim a store had when it was first read. Clones share that. See [`Store::open_since`].
-///
-/// [`Store::open_since`]: crate::Store::open_since
-#[derive(Clone, Debug, Default)]
-pub struct FirstRead {
-    epoch: Arc<OnceLock<u64>>,
-}
 
 pub(crate) struct Database {
     place: StoreLocation,
@@ -31,8 +23,6 @@ pub(crate) struct Database {
     state: State,
     /// Why a change fails without a claim.
     unclaimed: IoError,
-    /// It is kept until a claim succeeds.
-    first_read: Option<FirstRead>,
 }
 
 enum State {
@@ -73,10 +63,10 @@ impl Drop for Reader {
 }
 
 impl Database {
-    pub(crate) fn new(place: StoreLocation, first_read: Option<FirstRead>) -> Database {
+    pub(crate) fn new(place: StoreLocation) -> Database {
         let options = MokaCacheOptions { max_capacity: CACHE_BYTES, ..MokaCacheOptions::default() };
         let cache = Arc::new(MokaCache::new_with_opts(options));
-        Database { place, cache, state: State::Unread, unclaimed: not_claimed(), first_read }
+        Database { place, cache, state: State::Unread, unclaimed: not_claimed() }
     }
 
     /// Claims the store, if nobody has done so since it was read.
@@ -91,14 +81,9 @@ impl Database {
             State::Claimed(claim) => Some(claim.epoch),
         };
         self.close();
-        if self.first_read.as_ref().is_some_and(|first| first.epoch.get().copied() != known) {
-            self.unclaimed = fenced();
-            return Err(fenced());
-        }
         let acquired = Claim::acquire(&self.place, known, self.cache.clone(), ledger).await;
         let claim = acquired.inspect_err(|error| self.unclaimed = error.clone())?;
         self.state = State::Claimed(claim.clone());
-        self.first_read = None;
         Ok(claim)
     }
 
@@ -154,9 +139,6 @@ impl Database {
         let (manifest, reader) = (reader.manifest(), Reader(Arc::new(reader)));
         if !inventory.is_wal_kept(&self.place, manifest.replay_after_wal_id()).await? {
             return Ok(None);
-        }
-        if let Some(first) = &self.first_read {
-            first.epoch.get_or_init(|| manifest.writer_epoch());
         }
         self.state = State::Reading(Arc::new(reader), Box::new(inventory));
         Ok(Some(true))

@@ -2,7 +2,6 @@
 //!
 //! The hashes answer [`Effect::Compare`]: a start compares each closed segment with the copy, and need not fetch the content for that.
 
-use crate::FirstRead;
 use crate::claim::Claim;
 use crate::content::{Content, PAGE, Page};
 use crate::database::Database;
@@ -118,10 +117,10 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    pub(crate) fn new(place: StoreLocation, first_read: Option<FirstRead>) -> Files {
+    pub(crate) fn new(place: StoreLocation) -> Files {
         Files {
             content: Content::new(place.clone()),
-            database: Database::new(place.clone(), first_read),
+            database: Database::new(place.clone()),
             place,
             looked: None,
             dirs: HashMap::from([(ROOT, BTreeMap::new())]),

@@ -30,8 +30,6 @@ mod simulation;
 mod verify;
 mod versions;
 
-pub use database::FirstRead;
-pub use monitor::Monitor;
 pub use probe::Checked;
 
 use claim::Claim;
@@ -72,19 +70,6 @@ impl Store {
         address: &str,
         done: impl Fn(Vec<effect::Completion>) + Send + Sync + 'static,
     ) -> Result<Store, String> {
-        Store::open_since(address, None, done)
-    }
-
-    /// As [`Store::open`], for a standby. Its first claim fails if another process has claimed the store since any
-    /// `Store` with this `first_read` first read it.
-    ///
-    /// # Errors
-    /// As [`Store::open`].
-    pub fn open_since(
-        address: &str,
-        first_read: Option<FirstRead>,
-        done: impl Fn(Vec<effect::Completion>) + Send + Sync + 'static,
-    ) -> Result<Store, String> {
         let place = place::parse(address)?;
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
@@ -102,7 +87,7 @@ impl Store {
         let done: Done = Arc::new(done);
         runtime.spawn(probe_writes(place.clone(), to_probe, done.clone()));
         runtime.spawn(poll(place.clone(), to_poll, done.clone()));
-        let serve = move || runtime.block_on(carry_out(Files::new(place, first_read), todo, done));
+        let serve = move || runtime.block_on(carry_out(Files::new(place), todo, done));
         std::thread::Builder::new()
             .name("store".into())
             .spawn(serve)

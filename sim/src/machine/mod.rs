@@ -26,13 +26,12 @@ use plimsoll_core::access::Identity;
 use plimsoll_core::broker::Broker;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::{
-    Choice, Chooser, ConfiguredDirectory, ConfiguredPlaces, ConfiguredStore, Location, Needed, Standby,
+    Choice, Chooser, ConfiguredDirectory, ConfiguredPlaces, ConfiguredStore, Location, Needed,
 };
 use plimsoll_core::effect::{
     ConnectionId, CopyId, Effect, EffectId, FileId, HaltKind, IoError, IoErrorKind, Outcome, Report,
 };
 use plimsoll_core::event::{Event, Now};
-use plimsoll_core::recovery::Tool;
 use plimsoll_core::settings::Setting;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -129,8 +128,6 @@ pub enum Ended {
 
 enum ProcessStage {
     Off,
-    /// A standby copies what does not change any more.
-    CopyingAhead(Box<Tool<u64>>),
     /// The broker with which a process of a pair begins.
     StandingBy(Box<Broker>),
     Choosing(Box<Chooser>),
@@ -187,7 +184,6 @@ pub struct Machine {
     starts: u32,
     clients: BTreeMap<ConnectionId, Client>,
     connections: u64,
-    copied_ahead: u64,
 }
 
 impl Machine {
@@ -235,7 +231,6 @@ impl Machine {
             clients: BTreeMap::new(),
             unread: BTreeMap::new(),
             connections: 0,
-            copied_ahead: 0,
         }
     }
 
@@ -264,22 +259,9 @@ impl Machine {
         let directories = self.directories.iter().enumerate();
         let directories =
             directories.map(|(place, of)| ConfiguredDirectory { name: format!("disk{place}"), unusable: unusable(of) });
-        let store = self.store.as_ref().map(|store| ConfiguredStore {
-            name: "store".into(),
-            take_over: store.take_over,
-            last_sign: None,
-        });
+        let store =
+            self.store.as_ref().map(|store| ConfiguredStore { name: "store".into(), take_over: store.take_over });
         ConfiguredPlaces { directories: directories.collect(), needed: self.needed, entropy, store }
-    }
-
-    /// A standby on this machine copies ahead, until it is done or fails. Returns how many files it has copied.
-    pub fn copy_ahead(&mut self) -> u64 {
-        self.process = ProcessStage::CopyingAhead(Box::new(Standby::copy_ahead(self.store_id())));
-        self.copied_ahead = 0;
-        self.events.push_back(Event::Start);
-        self.handle_events();
-        self.run_until(|machine| !machine.is_running());
-        self.copied_ahead
     }
 
     /// The process is killed.
@@ -622,14 +604,6 @@ impl Machine {
             }
             ProcessStage::StandingBy(broker) => {
                 broker.handle(self.now, event, &mut emitted);
-                None
-            }
-            ProcessStage::CopyingAhead(tool) => {
-                if let Some(ended) = tool.handle(self.now, event, &mut emitted) {
-                    self.copied_ahead = ended.unwrap_or(0);
-                    self.process = ProcessStage::Off;
-                    self.events.clear();
-                }
                 None
             }
             ProcessStage::Choosing(chooser) => {

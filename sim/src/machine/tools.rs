@@ -4,6 +4,7 @@ use super::Machine;
 use crate::disk::SimDisk;
 use crate::driver;
 use plimsoll_core::damage::repair::{Decisions, GroupOffset, Healer, Options, Repair, Repairer};
+use plimsoll_core::effect::FileId;
 use plimsoll_core::effect::{CopyId, Effect};
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery::Tool;
@@ -56,6 +57,31 @@ impl Machine {
             }
             _ = disk.apply(Effect::ForceDir { dir: layout::parent(dir).into() });
         });
+    }
+
+    /// Leaves the store's closed segments in `topics.new`, as an interrupted takeover or the mirror of a standby does.
+    /// No process may run. Returns how many files are new.
+    pub fn copy_ahead(&mut self) -> u64 {
+        let mut tree = self.content_of(self.store_id()).tree();
+        tree.retain(|path, content| {
+            content.as_ref().is_none_or(|_| path.ends_with(layout::LOG_SUFFIX)) && layout::is_in(path, layout::TOPICS)
+        });
+        let (disk, file, mut copied) = (&mut self.directories[0].disk, FileId(1), 0);
+        for (path, content) in &tree {
+            let place = layout::in_copy(layout::TOPICS_NEW, path);
+            let is_closed = || tree.keys().any(|later| later > path && layout::parent(later) == layout::parent(path));
+            match content {
+                None => _ = disk.apply(Effect::MakeDir { path: place }),
+                Some(bytes) if is_closed() && disk.read_file(&place).is_none() => {
+                    copied += u64::from(disk.apply(Effect::Create { file, path: place }).is_ok());
+                    _ = disk.apply(Effect::Write { file, position: 0, bytes: bytes.clone().into() });
+                    _ = disk.apply(Effect::Force { file });
+                    _ = disk.apply(Effect::CloseFile { file });
+                }
+                Some(_) => {}
+            }
+        }
+        copied
     }
 
     /// All objects of the store are deleted.

@@ -228,8 +228,10 @@ impl Standby {
     }
 
     pub(crate) fn link_event(&mut self, cx: &mut Context, event: LinkEvent) {
-        if event == LinkEvent::Refused {
-            self.watch.refused();
+        match event {
+            LinkEvent::Refused => self.watch.refused(),
+            LinkEvent::OtherVersion => self.watch.heard(PeerState::Serving),
+            _ => {}
         }
         if let Some(message) = self.link.take_in(cx.now(), event).filter(|_| !self.side.has_messages()) {
             self.watch.heard(message.state);
@@ -655,6 +657,8 @@ impl Standby {
         match (self.own_obstacle(now), self.link.partner(now)) {
             (Some(obstacle), _) => obstacle.into(),
             (None, Some(primary)) => primary.obstacle.clone(),
+            // The store is enough for a takeover, and an upgrade must go on to the primary.
+            (None, None) if self.link.has_other_version(now) => String::new(),
             (None, None) if self.link.last().is_none() && now.ms_since(self.found_primary) < CONNECTING_MS => {
                 "the standby is connecting to the primary".into()
             }

@@ -14,13 +14,9 @@ struct Process {
 
 impl Process {
     fn new(address: &str) -> Process {
-        Process::since(address, None)
-    }
-
-    fn since(address: &str, first_read: Option<FirstRead>) -> Process {
         let (tell, done) = channel();
         let send = move |completed: Vec<Completion>| completed.into_iter().for_each(|one| drop(tell.send(one)));
-        let store = Store::open_since(address, first_read, send).unwrap();
+        let store = Store::open(address, send).unwrap();
         Process { store, done, next: 0 }
     }
 
@@ -189,24 +185,6 @@ fn content_is_compared_by_its_hash_or_by_its_bytes() {
     // What was written later counts, although the hash is older.
     one.done(write(file, 50, [0]));
     assert!(!is_same(&mut one, 0, PIECE, false));
-}
-
-#[test]
-fn a_standby_does_not_displace_one_that_has_claimed_and_not_written_yet() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut lost = Process::new(&address(&dir));
-    lost.claim();
-    let [mut first, mut second] = [FirstRead::default(), FirstRead::default()].map(|first_read| {
-        Process::since(&address(&dir), Some(first_read.clone())).names("");
-        Process::since(&address(&dir), Some(first_read))
-    });
-    first.claim();
-    second.names("");
-    assert_eq!(second.run(Effect::Claim).unwrap_err().kind, IoErrorKind::Superseded);
-    first.done(Effect::MakeDir { path: "a".into() });
-    first.done(Effect::ForceDir { dir: String::new() });
-    // After an outage of the store a broker claims it again.
-    first.claim();
 }
 
 #[test]

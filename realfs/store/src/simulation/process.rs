@@ -48,7 +48,7 @@ impl Process {
         let place = place_behind(&link, skew);
         let ((work, todo), (tell, done)) = (unbounded_channel(), unbounded_channel());
         let complete = move |all: Vec<Completion>| all.into_iter().for_each(|one| drop(tell.send(one)));
-        tokio::spawn(crate::carry_out(Files::new(place, None), todo, Arc::new(complete)));
+        tokio::spawn(crate::carry_out(Files::new(place), todo, Arc::new(complete)));
         Process { link, world, work, done, files: BTreeMap::new() }
     }
 

@@ -1,4 +1,4 @@
-//! Measures a broker and its standby on a mock of S3 that takes 20 ms for each request. `tests/long/standby` runs it.
+//! Measures a pair on a mock of S3 that takes 20 ms for each request. `tests/long/standby` runs it.
 
 use plimsoll_tests::broker::{Broker, Connection, injecting_binary, serve};
 use plimsoll_tests::memory::anonymous_kib;
@@ -11,7 +11,6 @@ const LATENCY: Duration = Duration::from_millis(20);
 const TAKEOVER_AFTER: Duration = Duration::from_secs(15);
 const MINUTE: Duration = Duration::from_secs(60);
 const COMPLETE: &str = "COPIES needed=1 complete=2";
-const TOPICS: u64 = 600;
 
 const IDLE_REQUESTS_MAX: f64 = 5.0;
 const GROWTH_KIB_MAX: u64 = 8 << 10;
@@ -20,21 +19,16 @@ const TAKEOVER_MAX: Duration = Duration::from_secs(10);
 struct Site {
     s3: MockS3,
     scratch: tempfile::TempDir,
-    /// Both are started with `--pair`.
-    is_pair: bool,
 }
 
 fn main() {
-    let mut args: Vec<String> = std::env::args().skip(1).collect();
-    let is_pair = args.extract_if(.., |arg| arg == "--pair").count() > 0;
-    let site = Site { s3: MockS3::start(1000), scratch: tempfile::tempdir().expect("a temporary directory"), is_pair };
+    let args: Vec<String> = std::env::args().skip(1).collect();
+    let site = Site { s3: MockS3::start(1000), scratch: tempfile::tempdir().expect("a temporary directory") };
     site.s3.set_latency(LATENCY);
     match args.first().map(String::as_str) {
         Some("idle") => idle(&site, args.get(1).map_or(30, |minutes| minutes.parse().expect("a number of minutes"))),
-        Some("busy") => busy(&site),
-        Some("restart") => restart(&site),
         Some("paced") => paced(&site, args.get(1).map_or("off", String::as_str)),
-        _ => panic!("say idle [MINUTES], busy, restart or paced [STORE-INTERVAL], and --pair for a pair"),
+        _ => panic!("say idle [MINUTES] or paced [STORE-INTERVAL]"),
     }
 }
 
@@ -59,24 +53,6 @@ fn idle(site: &Site, minutes: usize) {
         assert!(last <= early + GROWTH_KIB_MAX);
     }
     assert_eq!(take_over(broker, standby).read_all("default").len(), 1);
-}
-
-/// One producer that waits for each reply.
-fn busy(site: &Site) {
-    let (broker, standby) = (site.broker(), site.standby());
-    let (mut producer, mut messages) = (Connection::open(broker.address()), 0);
-    for level in ["DURABLE", "REPLICATED"] {
-        site.count_requests(level, || {
-            let begun = Instant::now();
-            while begun.elapsed() < MINUTE {
-                assert_eq!(producer.ask(&format!("PUB {level} {messages:0100}")), format!("OK {messages} {level}"));
-                messages += 1;
-                sleep(Duration::from_millis(1));
-            }
-        });
-    }
-    println!("{messages} messages");
-    assert_eq!(take_over(broker, standby).read_all("default").len(), messages);
 }
 
 /// 20 messages a second at `REPLICATED`. There are so many producers that none has to skip its turn.
@@ -109,33 +85,6 @@ fn paced(site: &Site, store_interval: &str) {
     println!("delay: median {:.0?}, p99 {:.0?}", delays[delays.len() / 2], delays[delays.len() * 99 / 100]);
 }
 
-/// A short restart of a broker with many topics must not look like its loss.
-fn restart(site: &Site) {
-    let broker = site.broker();
-    let mut producer = Connection::open(broker.address());
-    for topic in 0..TOPICS {
-        assert_eq!(producer.ask(&format!("CREATE @t{topic}")), format!("CREATED t{topic}"));
-        assert_eq!(producer.ask(&format!("PUB @t{topic} REPLICATED {topic}")), "OK 0 REPLICATED");
-    }
-    let standby = site.standby();
-    let mut running = broker;
-    for end in ["SIGTERM", "SIGKILL"] {
-        match end {
-            "SIGTERM" => assert!(running.stop().success()),
-            _ => drop(running),
-        }
-        sleep(Duration::from_secs(2));
-        let begun = Instant::now();
-        running = site.broker();
-        println!("{TOPICS} topics, {end}: the store is complete {:.1?} after the start", begun.elapsed());
-        sleep(TAKEOVER_AFTER);
-    }
-    let successor = take_over(running, standby);
-    for topic in 0..TOPICS {
-        assert_eq!(successor.read_all(&format!("t{topic}")), [topic.to_string().into_bytes()]);
-    }
-}
-
 fn take_over(broker: Broker, mut standby: Broker) -> Broker {
     assert!(!standby.lines().iter().any(|line| line.starts_with("TAKING_OVER")), "the broker was alive");
     // So the silence begins now, and not with the last heartbeat.
@@ -164,8 +113,7 @@ impl Site {
     }
 
     fn broker_with(&self, args: &[&str]) -> Broker {
-        let mut broker =
-            self.launch("broker", &[&[if self.is_pair { "--pair" } else { "--copy" }, STORE], args].concat());
+        let mut broker = self.launch("broker", &[&["--pair", STORE, "--replicate", "store"], args].concat());
         broker.wait_until_ready();
         broker.wait_for_line(COMPLETE);
         broker
@@ -173,13 +121,8 @@ impl Site {
 
     fn standby(&self) -> Broker {
         let after = format!("{}s", TAKEOVER_AFTER.as_secs());
-        if self.is_pair {
-            let standby = self.launch("standby", &["--pair", STORE, "--takeover-after", &after]);
-            standby.wait_for_line("PAIR_READY");
-            return standby;
-        }
-        let standby = self.launch("standby", &["--from", STORE, "--standby", "--takeover-after", &after]);
-        standby.wait_for_line("COPIED_AHEAD");
+        let standby = self.launch("standby", &["--pair", STORE, "--replicate", "store", "--takeover-after", &after]);
+        standby.wait_for_line("PAIR_READY");
         standby
     }
 
