@@ -77,7 +77,30 @@ fn the_length_of_a_stream_hides_no_dead_letters_of_partitions() {
     let reply = call(redis, "XLEN t.dead");
     assert!(reply.starts_with("-BAD_NAME") && reply.contains("t#1.dead"), "{reply}");
     assert_eq!(call(redis, "XLEN t#1.dead"), ":1");
-    assert!(call(redis, "XRANGE t.dead - +").contains("early"));
+    for read in ["XRANGE t.dead - +", "XREAD STREAMS t.dead other 0 0"] {
+        assert!(call(redis, read).starts_with("-BAD_NAME"), "{read}");
+    }
+    let all = call(redis, "XREAD STREAMS t.dead t#1.dead 0 0");
+    assert!(all.contains("early") && all.contains("late"), "{all}");
+}
+
+#[test]
+fn a_blocked_reader_of_dead_letters_is_told_of_those_of_a_partition() {
+    let dir = tempfile::tempdir().unwrap();
+    let broker = Broker::start(&dir.path().join("data"), &[]);
+    let redis = &mut Connection::open(broker.address());
+    assert_eq!(call(redis, "XADD t * a 1"), "'0-1'");
+    assert_eq!(call(redis, "XGROUP CREATE t.dead g $ MKSTREAM"), "+OK");
+    std::thread::scope(|scope| {
+        for read in ["XREAD BLOCK 0 STREAMS t.dead $", "XREADGROUP GROUP g c BLOCK 0 STREAMS t.dead >"] {
+            let mut reader = Connection::open(broker.address());
+            scope.spawn(move || assert!(call(&mut reader, read).starts_with("-BAD_NAME"), "{read}"));
+        }
+        // It waits longer than the broker does between two checks.
+        assert!(!call(redis, "XREAD BLOCK 1100 STREAMS t.dead $").starts_with('-'));
+        assert_eq!(call(redis, "ALTER @t partitions=3"), "+OK");
+        assert_eq!(call(redis, "XADD t#1.dead * a late"), "'0-1'");
+    });
 }
 
 #[test]

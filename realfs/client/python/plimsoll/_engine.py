@@ -12,9 +12,10 @@ from ._connector import Connector
 from ._consumer import Consumer, Deliveries
 from ._errors import CannotConnect, ConnectionLost, Refused
 from ._levels import Callers, Unforced
-from ._position import Location, locate
+from ._position import Location, Log, Target, locate
 from ._protocol import TEMPORARY, Level, Request
 from ._reader import Reader
+from ._requests import partitions
 from ._session import Session
 from ._steps import Semaphore, Steps, sleep
 from ._transaction import Committed
@@ -46,6 +47,7 @@ class Engine:
 
     def ask(self, request: Request[T]) -> Steps[T]:
         if request.group is not None:
+            yield from self._check_offsets(request.group.topic, request.target)
             return (yield from self._consumer.ask(request.group, request))
         session, begun = self.session, time.monotonic()
         if request.has_id:
@@ -61,6 +63,9 @@ class Engine:
     def commit(self, request: Request[Committed]) -> Steps[Committed]:
         if request.group is None:
             return (yield from self.ask(request))
+        for part in request.parts or ():
+            if part.group is not None:
+                yield from self._check_offsets(part.group.topic, part.target)
         attempt, begun = partial(self._consumer.commit, request), time.monotonic()
         return (yield from (self._repeat(self.session, attempt, begun) if request.has_id else attempt(begun)))
 
@@ -68,7 +73,16 @@ class Engine:
         return self._consumer.poll(request, wait_ms)
 
     def read(self, topic: str | None, offset: Location, max: int, wait_ms: int) -> Steps[Deliveries]:
-        return self._consumer.read(topic, locate(offset), max, wait_ms)
+        first = locate(offset)
+        yield from self._check_offsets(topic, first)
+        return (yield from self._consumer.read(topic, first, max, wait_ms))
+
+    def _check_offsets(self, topic: str | None, target: Target) -> Steps[None]:
+        """The broker takes a bare offset in `shop.dead` for one of that very log, also if `shop` has grown."""
+        if topic is None or not topic.endswith(".dead") or not target.offsets or target.log != Log():
+            return
+        if any(log.name != topic for log in (yield from self.ask(partitions(topic)))):
+            raise ValueError(f"{topic} has several logs, so an offset names no letter; pass the message itself")
 
     def force(self, request: Request[Level]) -> Steps[Level]:
         try:

@@ -78,6 +78,8 @@ class Blocking(Case):
             self.assertCountEqual([letter.failed_job for letter in letters], positions(new))
             for letter in letters:
                 client.ack("audit", letter, topic="t.dead")
+        self.assertRaisesRegex(ValueError, "pass the message", client.ack, "audit", 0, topic="t.dead")
+        self.assertRaisesRegex(ValueError, "pass the message", client.read, 0, topic="t.dead")
         self.assertEqual({each.partition for each in published}, {0, 1, 2})
         self.assertEqual([group["lag"] for group in client.groups("t.dead")], ["0"] * 4)
         self.assertEqual(client.retry("q", topic="t", jobs=client.failed("q", topic="t")), len(published))

@@ -16,7 +16,7 @@ use alloc::vec::Vec;
 pub(super) fn xlen(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let key = words.key()?;
     script(setup, async move |run, out| {
-        run.check_has_all_dead_letters(&key).await?;
+        run.check_has_all_dead_letters(&[&key]).await?;
         let count = command::CountContents { topic: key.topic.clone(), with_queues: false };
         let contents = unless(Code::NoTopic, run.client.call(count).await)?;
         out.integer(contents.map_or(0, |contents| contents.messages));

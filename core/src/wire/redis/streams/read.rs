@@ -88,7 +88,7 @@ pub(super) fn xrange(setup: Setup, words: &mut StreamWords<'_>, is_reverse: bool
     let (first, last) = (StreamPosition::first(first)?, StreamPosition::last(last)?);
     let max = if words.takes("COUNT") { words.count()? } else { u64::MAX };
     script(setup, async move |run, out| {
-        run.check_is_worth_reading(&key).await?;
+        run.check_has_all_dead_letters(&[&key]).await?;
         let mut entries = Entries::default();
         if let Some(extent) = run.extent(&key).await? {
             if max == 0 {
@@ -150,15 +150,36 @@ impl<'a> ReadArguments<'a> {
 /// The rest of a wait.
 struct RemainingWait {
     until_ms: Option<u64>,
+    /// For a reader of dead letters: when to look for new logs with letters, which would not end its wait.
+    check_at_ms: Option<u64>,
 }
 
 impl RemainingWait {
-    fn new(run: &RunningCommand, wait_ms: u64) -> RemainingWait {
-        RemainingWait { until_ms: (wait_ms < u64::MAX).then(|| run.client.now_ms().saturating_add(wait_ms)) }
+    const CHECK_INTERVAL_MS: u64 = 1000;
+
+    fn new(run: &RunningCommand, wait_ms: u64, keys: &[&StreamKey]) -> RemainingWait {
+        let now_ms = run.client.now_ms();
+        RemainingWait {
+            until_ms: (wait_ms < u64::MAX).then(|| now_ms.saturating_add(wait_ms)),
+            check_at_ms: keys.iter().any(|key| key.is_of_dead_letters()).then_some(now_ms + Self::CHECK_INTERVAL_MS),
+        }
     }
 
+    /// Until the end, or until the next check.
     fn left_ms(&self, run: &RunningCommand) -> u64 {
-        self.until_ms.map_or(u64::MAX, |until| until.saturating_sub(run.client.now_ms()))
+        let end_ms = self.until_ms.into_iter().chain(self.check_at_ms).min();
+        end_ms.map_or(u64::MAX, |end_ms| end_ms.saturating_sub(run.client.now_ms()))
+    }
+
+    /// After a wait in which nothing has come: makes the check if that is due, and returns whether to wait again.
+    async fn goes_on(&mut self, run: &RunningCommand, keys: &[&StreamKey]) -> Result<bool, RequestError> {
+        let now_ms = run.client.now_ms();
+        if self.check_at_ms.is_none_or(|check_at_ms| now_ms < check_at_ms) {
+            return Ok(false);
+        }
+        run.check_has_all_dead_letters(keys).await?;
+        self.check_at_ms = Some(now_ms + Self::CHECK_INTERVAL_MS);
+        Ok(self.left_ms(run) > 0)
     }
 }
 
@@ -218,10 +239,9 @@ pub(super) fn xread(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     };
     let streams = streams.into_iter().map(begin).collect::<Result<Vec<_>, _>>()?;
     script_keeping(streams.len() * STREAM_BYTES, setup, async move |run, out| {
-        if let [(key, _)] = &streams[..] {
-            run.check_is_worth_reading(key).await?;
-        }
-        let (patience, mut nexts, mut found) = (RemainingWait::new(run, wait_ms), Vec::new(), Vec::new());
+        let keys = Vec::from_iter(streams.iter().map(|(key, _)| key));
+        run.check_has_all_dead_letters(&keys).await?;
+        let (mut patience, mut nexts, mut found) = (RemainingWait::new(run, wait_ms, &keys), Vec::new(), Vec::new());
         for (key, begin) in &streams {
             nexts.push(match *begin {
                 StreamStart::At(place) => run.offset(key, place).await?,
@@ -235,7 +255,7 @@ pub(super) fn xread(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
             let (awaited, is_poll) = (awaited.collect(), wait_ms == 0);
             let request = command::Await { awaited, wait_ms: patience.left_ms(run), is_poll };
             let ready = run.client.call(request).await?;
-            if ready.is_empty() {
+            if ready.is_empty() && !patience.goes_on(run, &keys).await? {
                 break;
             }
             let mut damage = None;
@@ -303,10 +323,9 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
     let streams = streams.into_iter().map(stream).collect::<Result<_, RequestError>>()?;
     let read = GroupRead { consumer, max, confirms, streams };
     script_keeping(read.streams.len() * STREAM_BYTES, setup, async move |run, out| {
-        if let [(group, _)] = &read.streams[..] {
-            run.check_is_worth_reading(&group.key).await?;
-        }
-        let patience = RemainingWait::new(run, wait_ms);
+        let keys = Vec::from_iter(read.streams.iter().map(|(group, _)| &group.key));
+        run.check_has_all_dead_letters(&keys).await?;
+        let mut patience = RemainingWait::new(run, wait_ms, &keys);
         // A missing group must fail before another one delivers. Nor may a stream wait for its copies then.
         for (group, place) in read.streams.iter().filter(|_| read.streams.len() > 1) {
             run.await_groups([group], 0, wait_ms == 0 && place.is_none()).await?;
@@ -315,7 +334,9 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
         let reserve_wait_ms = || if read.streams.len() == 1 { patience.left_ms(run) } else { 0 };
         let mut found = read.once(run, reserve_wait_ms()).await?;
         let groups = || read.streams.iter().map(|(group, _)| group);
-        while found.is_empty() && run.await_groups(groups(), patience.left_ms(run), false).await? {
+        while found.is_empty()
+            && (run.await_groups(groups(), patience.left_ms(run), false).await? || patience.goes_on(run, &keys).await?)
+        {
             found = read.once(run, reserve_wait_ms()).await?;
         }
         write_streams(run, out, &found);
