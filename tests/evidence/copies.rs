@@ -7,7 +7,6 @@ use plimsoll_tests::broker::{Broker, Connection, binary, injecting_binary, serve
 use plimsoll_tests::mount::Image;
 use plimsoll_tests::takeovers::under_load;
 use std::collections::BTreeMap;
-use std::io::BufRead;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

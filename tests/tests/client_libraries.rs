@@ -57,7 +57,7 @@ impl Lasting {
     fn publish(&self, value: &str) {
         let mut client = Client::connect(&self.address, Options::default()).expect("it is ready");
         let outcome = client.publish("orders", Level::Durable, &Publication::new(value.as_bytes()));
-        assert!(matches!(outcome, Ok(_)), "{outcome:?}");
+        assert!(outcome.is_ok(), "{outcome:?}");
     }
 }
 

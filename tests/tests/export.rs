@@ -89,7 +89,7 @@ fn every_message_comes_back_as_it_was_and_only_once() {
             },
             Publication { key: Some(b""), ..Publication::new(value) },
         ] {
-            assert!(matches!(client.publish("default", Level::Durable, &message), Ok(_)));
+            assert!(client.publish("default", Level::Durable, &message).is_ok());
         }
     }
     client

@@ -275,7 +275,7 @@ fn any_bytes_keys_and_headers_come_back_as_they_were() {
                 Level::Durable,
                 &Publication { value, key, headers, ..Publication::new(b"") },
             );
-            assert!(matches!(outcome, Ok(_)), "{outcome:?}");
+            assert!(outcome.is_ok(), "{outcome:?}");
         }
     }
     let batch = client.read("default", Position::bare(0), 100, 0, true).unwrap();

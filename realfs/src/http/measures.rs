@@ -133,7 +133,7 @@ impl Measures {
         kept: &mut Option<Client>,
         ages: &mut Ages,
     ) -> Measurement {
-        let usual = kept.take().map_or_else(|| connect(), Ok);
+        let usual = kept.take().map_or_else(connect, Ok);
         let mut console = None;
         let mut ask = |client: Result<Client, Error>| -> Result<Vec<Measured>, Error> {
             let mut client = client?;

@@ -176,7 +176,7 @@ fn a_failed_job_keeps_its_name_also_when_the_topic_grows() {
     client.create_queue(ORDERS, "bill", SeekTo::Start, &[("max-deliveries", "1")]).unwrap();
     let mut expected = BTreeSet::new();
     for partitions in ["1", "3"] {
-        client.alter("orders", &[("partitions", partitions.into())], false).unwrap();
+        client.alter("orders", &[("partitions", partitions)], false).unwrap();
         let count = fill(&mut client).len();
         // In reverse, so that no letter has the offset of its job.
         for job in reserve(&mut client, count).into_iter().rev() {

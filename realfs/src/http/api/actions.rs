@@ -110,7 +110,8 @@ impl Actions<'_> {
 
     pub(crate) async fn set_paused(self, topic: &str, group: &str, is_paused: bool) -> Result<(), Refusal> {
         let mut client = self.client().await?;
-        Ok(if is_paused { client.pause(topic, group).await? } else { client.resume(topic, group).await? })
+        let changed = if is_paused { client.pause(topic, group).await } else { client.resume(topic, group).await };
+        Ok(changed?)
     }
 
     /// Adds a work queue to the partitions that lack it. Returns how many have it then.

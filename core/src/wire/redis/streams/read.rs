@@ -331,13 +331,14 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
             run.await_groups([group], 0, wait_ms == 0 && place.is_none()).await?;
         }
         // Of consumers that wait in a RESERVE only one is woken up for a message, but its time has a limit.
-        let reserve_wait_ms = || if read.streams.len() == 1 { patience.left_ms(run) } else { 0 };
-        let mut found = read.once(run, reserve_wait_ms()).await?;
+        let reserve_wait_ms =
+            |patience: &RemainingWait| if read.streams.len() == 1 { patience.left_ms(run) } else { 0 };
+        let mut found = read.once(run, reserve_wait_ms(&patience)).await?;
         let groups = || read.streams.iter().map(|(group, _)| group);
         while found.is_empty()
             && (run.await_groups(groups(), patience.left_ms(run), false).await? || patience.goes_on(run, &keys).await?)
         {
-            found = read.once(run, reserve_wait_ms()).await?;
+            found = read.once(run, reserve_wait_ms(&patience)).await?;
         }
         write_streams(run, out, &found);
         Ok(())
