@@ -49,7 +49,7 @@ impl Ages {
         let begun = Instant::now();
         let now_ms = clock::now_ms();
         let mut used = BTreeMap::new();
-        // Groups and work queues come behind their topic.
+        // Groups and work queues come after their topic.
         let (mut created, mut packed, mut start, mut durable) = (String::new(), 0, 0, 0);
         for of in all {
             let position = match of.scope.as_str() {

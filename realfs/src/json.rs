@@ -57,7 +57,7 @@ fn minify(json: &str) -> Vec<u8> {
 #[derive(Serialize, ToSchema)]
 #[serde(untagged)]
 #[schema(as = Bytes)]
-pub(crate) enum Shown<'a> {
+pub(crate) enum JsonBytes<'a> {
     Text(Cow<'a, str>),
     Encoded(#[schema(inline)] Encoded),
 }
@@ -68,13 +68,13 @@ pub(crate) struct Encoded {
     base64: String,
 }
 
-impl<'a> Shown<'a> {
-    pub(crate) fn new(bytes: Cow<'a, [u8]>) -> Shown<'a> {
+impl<'a> JsonBytes<'a> {
+    pub(crate) fn new(bytes: Cow<'a, [u8]>) -> JsonBytes<'a> {
         let text = match &bytes {
             Cow::Borrowed(bytes) => str::from_utf8(bytes).map(Cow::Borrowed),
             Cow::Owned(bytes) => str::from_utf8(bytes).map(|text| text.to_owned().into()),
         };
-        text.map_or_else(|_| Shown::Encoded(Encoded { base64: STANDARD.encode(&bytes) }), Shown::Text)
+        text.map_or_else(|_| JsonBytes::Encoded(Encoded { base64: STANDARD.encode(&bytes) }), JsonBytes::Text)
     }
 }
 

@@ -31,8 +31,8 @@ pub(crate) struct LetterFilter {
 
 impl LetterFilter {
     fn takes(&self, letter: &Letter) -> bool {
-        let is = |wanted: &Option<String>, found: Option<&[u8]>| {
-            wanted.as_ref().is_none_or(|wanted| found == Some(wanted.as_bytes()))
+        let is = |requested: &Option<String>, found: Option<&[u8]>| {
+            requested.as_ref().is_none_or(|requested| found == Some(requested.as_bytes()))
         };
         let has = |text: &String| memchr::memmem::find(&letter.value, text.as_bytes()).is_some();
         is(&self.group, letter.header("dead-group"))
@@ -100,12 +100,12 @@ impl Letter {
 pub(crate) fn list<E: From<Error>>(
     client: &mut Client,
     topic: &str,
-    wanted: &LetterFilter,
+    requested: &LetterFilter,
     tally: &mut Tally,
     mut report: impl FnMut(&Letter) -> Result<(), E>,
 ) -> Result<(), E> {
     for source in Source::all(client, topic)? {
-        let mut selection = Selection::new(&source, wanted, u64::MAX);
+        let mut selection = Selection::new(&source, requested, u64::MAX);
         while let Some(letters) = selection.next(client, tally)? {
             for letter in &letters {
                 tally.done += 1;
@@ -121,11 +121,11 @@ pub(crate) fn list<E: From<Error>>(
 pub(crate) fn redrive<E: From<Error>>(
     client: &mut Client,
     topic: &str,
-    wanted: &LetterFilter,
+    requested: &LetterFilter,
     tally: &mut Tally,
     mut report: impl FnMut(&Letter, Result<u64, &BrokerError>) -> Result<(), E>,
 ) -> Result<(), E> {
-    settle(client, topic, wanted, tally, |client, source, letters, tally| {
+    settle(client, topic, requested, tally, |client, source, letters, tally| {
         let results = client.redrive(&source.name, &offsets(letters)).inspect_err(|error| {
             // The broker can fail between publishing the letters and marking them.
             if error.is_indeterminate()
@@ -155,8 +155,13 @@ pub(crate) fn redrive<E: From<Error>>(
 }
 
 /// Marks the letters that are wanted as dealt with, without publishing them.
-pub(crate) fn discard(client: &mut Client, topic: &str, wanted: &LetterFilter, tally: &mut Tally) -> Result<(), Error> {
-    settle(client, topic, wanted, tally, |client, source, letters, tally| {
+pub(crate) fn discard(
+    client: &mut Client,
+    topic: &str,
+    requested: &LetterFilter,
+    tally: &mut Tally,
+) -> Result<(), Error> {
+    settle(client, topic, requested, tally, |client, source, letters, tally| {
         tally.done +=
             client.discard(&source.name, &Failed::default(), Some(&single_log::positions(&offsets(letters))))?;
         Ok(())
@@ -167,7 +172,7 @@ pub(crate) fn discard(client: &mut Client, topic: &str, wanted: &LetterFilter, t
 fn settle<E: From<Error>>(
     client: &mut Client,
     topic: &str,
-    wanted: &LetterFilter,
+    requested: &LetterFilter,
     tally: &mut Tally,
     mut request: impl FnMut(&mut Client, &Source, &[Letter], &mut Tally) -> Result<(), E>,
 ) -> Result<(), E> {
@@ -181,7 +186,7 @@ fn settle<E: From<Error>>(
             status => status?.next,
         };
         let queue = client.queues(&log)?.into_iter().find(|queue| queue.group == GROUP);
-        selections.push((Selection::new(source, wanted, end), queue.map(|queue| queue.paused)));
+        selections.push((Selection::new(source, requested, end), queue.map(|queue| queue.paused)));
     }
     // A log gets that queue with its first settled letter, so a pause of the topic has missed those without one.
     let is_any_paused = selections.iter().any(|(_, is_paused)| *is_paused == Some(true));
@@ -209,19 +214,19 @@ fn settle<E: From<Error>>(
 /// Pages through the letters of one log that nobody has dealt with.
 struct Selection<'a> {
     source: &'a Source,
-    wanted: &'a LetterFilter,
+    requested: &'a LetterFilter,
     earlier: Earlier<'a>,
     unread: Range<u64>,
 }
 
 impl<'a> Selection<'a> {
-    fn new(source: &'a Source, wanted: &'a LetterFilter, end: u64) -> Selection<'a> {
-        Selection { source, wanted, earlier: Earlier::new(source), unread: 0..end }
+    fn new(source: &'a Source, requested: &'a LetterFilter, end: u64) -> Selection<'a> {
+        Selection { source, requested, earlier: Earlier::new(source), unread: 0..end }
     }
 
     /// The wanted letters of the next page. Counts the others in `tally`. `None`: there are no more, or enough.
     fn next(&mut self, client: &mut Client, tally: &mut Tally) -> Result<Option<Vec<Letter>>, Error> {
-        let left = self.wanted.max.unwrap_or(u64::MAX).saturating_sub(tally.done);
+        let left = self.requested.max.unwrap_or(u64::MAX).saturating_sub(tally.done);
         if left == 0 || self.unread.is_empty() {
             return Ok(None);
         }
@@ -241,7 +246,7 @@ impl<'a> Selection<'a> {
                 break;
             }
             self.unread.start = letter.offset + 1;
-            if self.wanted.takes(&letter) && !self.earlier.has(client, &letter)? {
+            if self.requested.takes(&letter) && !self.earlier.has(client, &letter)? {
                 selected.push(letter);
             } else {
                 tally.passed_over += 1;

@@ -59,18 +59,18 @@ impl Owner {
 
 /// Gives `new` the owner, group, mode and ACL of the file that it will replace, if there is one.
 pub(crate) fn keep_access(old: &Path, new: &File) -> io::Result<()> {
-    let wanted = match old.metadata() {
+    let requested = match old.metadata() {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
         found => found?,
     };
     let present = new.metadata()?;
-    if present.mode() != wanted.mode() {
-        new.set_permissions(wanted.permissions())?;
+    if present.mode() != requested.mode() {
+        new.set_permissions(requested.permissions())?;
     }
     copy_acl(old, new)?;
-    let (user, group) = (wanted.uid(), wanted.gid());
+    let (user, group) = (requested.uid(), requested.gid());
     // After `chown user file` the owner is often not in the file's group. That is harmless if the group has the rights of everybody.
-    let group_matters = (wanted.mode() >> 3) & 0o7 != wanted.mode() & 0o7;
+    let group_matters = (requested.mode() >> 3) & 0o7 != requested.mode() & 0o7;
     match fchown(new, Some(user), Some(group)) {
         Err(error) if present.uid() != user || (present.gid() != group && group_matters) => Err(io::Error::new(
             error.kind(),

@@ -1,6 +1,6 @@
 //! A schedule as JSON, for the command line, the HTTP API and the page.
 
-use crate::json::Shown;
+use crate::json::JsonBytes;
 use plimsoll_client::Schedule;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -28,12 +28,12 @@ pub(crate) struct ShownSchedule<'a> {
     /// Missing if you may neither consume nor manage the topic
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    value: Option<Shown<'a>>,
+    value: Option<JsonBytes<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    key: Option<Shown<'a>>,
+    key: Option<JsonBytes<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    headers: Vec<(Shown<'a>, Shown<'a>)>,
+    headers: Vec<(JsonBytes<'a>, JsonBytes<'a>)>,
     paused: bool,
     /// Its next three runs
     next: Vec<NextRun<'a>>,
@@ -61,7 +61,7 @@ struct NextRun<'a> {
 
 impl<'a> ShownSchedule<'a> {
     pub(crate) fn of(schedule: &'a Schedule) -> ShownSchedule<'a> {
-        let (message, shown) = (schedule.message.as_ref(), |bytes: &'a Vec<u8>| Shown::new(bytes.into()));
+        let (message, shown) = (schedule.message.as_ref(), |bytes: &'a Vec<u8>| JsonBytes::new(bytes.into()));
         let headers = message.iter().flat_map(|message| &message.headers);
         ShownSchedule {
             topic: &schedule.topic,

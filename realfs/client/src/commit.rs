@@ -66,13 +66,13 @@ impl<T: Transport> Session<T> {
     /// Never repeats the transaction on another connection.
     pub(crate) async fn try_commit(
         &mut self,
-        asked: Level,
+        requested: Level,
         transaction: &Transaction,
         request: &[u8],
     ) -> Result<Committed, Error> {
         let deadline = self.start_deadline();
         loop {
-            let reply = self.exchange_transaction(asked, transaction, request).await;
+            let reply = self.exchange_transaction(requested, transaction, request).await;
             if self.is_starting(&reply, deadline).await {
                 continue;
             }
@@ -87,7 +87,7 @@ impl<T: Transport> Session<T> {
 
     async fn exchange_transaction(
         &mut self,
-        asked: Level,
+        requested: Level,
         transaction: &Transaction,
         request: &[u8],
     ) -> Result<Committed, Error> {
@@ -95,13 +95,13 @@ impl<T: Transport> Session<T> {
         self.drop_if_closed();
         self.connected_for(transaction.settles).await?;
         self.send_now(request).await;
-        let parse = |rest: &[u8]| committed(rest, asked, transaction.parts());
+        let parse = |rest: &[u8]| committed(rest, requested, transaction.parts());
         self.receive_line(|line| expect_reply(line, "COMMITTED ", parse)).await
     }
 }
 
-fn committed(rest: &[u8], asked: Level, parts: usize) -> Option<Committed> {
-    let level = parse_level(words(rest).next()?, asked)?;
+fn committed(rest: &[u8], requested: Level, parts: usize) -> Option<Committed> {
+    let level = parse_level(words(rest).next()?, requested)?;
     let duplicate = words(rest).any(|word| word == b"duplicate=yes");
     let numbers = words(rest).skip(1).filter(|word| !word.contains(&b'='));
     let results: Vec<u64> = numbers.map(parse_number).collect::<Option<_>>()?;

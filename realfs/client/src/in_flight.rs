@@ -23,24 +23,24 @@ impl InFlight {
         self.unknown + self.sent.len() as u64
     }
 
-    pub(crate) fn note_stored(&mut self, level: Level) {
+    pub(crate) fn record_stored(&mut self, level: Level) {
         if std::mem::take(&mut self.is_unforced_reported) {
             self.lowest_earlier = None;
         }
         self.lowest = Some(self.lowest.map_or(level, |lowest| lowest.min(level)));
     }
 
-    pub(crate) fn note_disconnect(&mut self) {
+    pub(crate) fn record_disconnect(&mut self) {
         self.unknown += self.sent.len() as u64;
         self.sent.clear();
         self.lowest_earlier = self.lowest_earlier.into_iter().chain(self.lowest.take()).min();
     }
 
     /// The broker has answered a `FORCE` with `reached`. Returns the level that all messages of this client have.
-    pub(crate) fn note_forced(&mut self, asked: Level, reached: Level) -> Result<Level, Error> {
+    pub(crate) fn record_forced(&mut self, requested: Level, reached: Level) -> Result<Level, Error> {
         self.lowest = self.lowest.map(|lowest| lowest.max(reached));
         match self.lowest_earlier {
-            Some(level) if level < asked.least() => {
+            Some(level) if level < requested.least() => {
                 self.is_unforced_reported = true;
                 Err(Error::Unforced { level })
             }

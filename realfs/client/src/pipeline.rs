@@ -39,7 +39,7 @@ impl<T: Transport> Session<T> {
             None => return None,
         };
         if let Ok(receipt) = &result {
-            self.publishes.note_stored(receipt.level);
+            self.publishes.record_stored(receipt.level);
             self.backoff = Backoff::default();
         }
         // If the connection was lost just now, all publishes in flight have become unknown, this one too.
@@ -49,7 +49,7 @@ impl<T: Transport> Session<T> {
             self.publishes.sent.pop_front();
         }
         if self.in_flight() == 0 {
-            self.note_idle();
+            self.record_idle();
         }
         Some(result)
     }
@@ -71,6 +71,6 @@ impl<T: Transport> Session<T> {
     pub(crate) async fn force(&mut self, level: Level) -> Result<Level, Error> {
         let reached =
             self.ask("FORCE", None, &[Word::Text(level.as_str())], "FORCED ", |rest| parse_level(rest, level)).await?;
-        self.publishes.note_forced(level, reached)
+        self.publishes.record_forced(level, reached)
     }
 }

@@ -206,10 +206,10 @@ impl<T: Transport> Session<T> {
 
     pub(crate) fn disconnect(&mut self) {
         (self.connection, self.has_state) = (None, false);
-        self.publishes.note_disconnect();
+        self.publishes.record_disconnect();
     }
 
-    pub(crate) fn note_idle(&mut self) {
+    pub(crate) fn record_idle(&mut self) {
         (self.is_asking, self.idle_since) = (false, Instant::now());
     }
 
@@ -342,7 +342,7 @@ impl<T: Transport> Session<T> {
     ///
     /// The loops around this are repeated. With an async closure for what differs, a task could not take the client to another thread.
     pub(crate) async fn is_starting<R>(&mut self, reply: &Result<R, Error>, deadline: Instant) -> bool {
-        self.note_idle();
+        self.record_idle();
         if reply.is_ok() {
             self.backoff = Backoff::default();
         }
@@ -416,7 +416,7 @@ impl<T: Transport> Session<T> {
             let reply = match self.send(verb, topic, words).await {
                 Ok(()) => {
                     let received = self.receive_messages(topic, Duration::from_millis(wait_ms)).await;
-                    self.note_loss(received)
+                    self.record_loss(received)
                 }
                 Err(error) => Err(error),
             };
@@ -513,7 +513,7 @@ impl<T: Transport> Session<T> {
             connection.inbox.consume(end + 1);
             result
         });
-        self.note_loss(result)
+        self.record_loss(result)
     }
 
     /// Receives until the inbox has this many bytes, and lends them to the caller.
@@ -525,13 +525,13 @@ impl<T: Transport> Session<T> {
             result = connection.fill(timeout).await;
         }
         connection.lent = count;
-        self.note_loss(result)?;
+        self.record_loss(result)?;
         Ok(&self.connection.as_ref().expect("the bytes have just been received").inbox.unused()[..count])
     }
 
     /// After an error that leaves open where the next reply begins, the connection can't be used any more. The broker
     /// closes one for which it has no place.
-    fn note_loss<R>(&mut self, result: Result<R, Error>) -> Result<R, Error> {
+    fn record_loss<R>(&mut self, result: Result<R, Error>) -> Result<R, Error> {
         let result = match result {
             Err(error) if self.fails_over && (error.is(Code::Halted) || error.is(Code::Stopping)) => {
                 self.has_met_an_ending_broker = true;

@@ -171,8 +171,8 @@ fn make(
     end: impl FnOnce() -> Result<(), Failure>,
 ) -> Result<BackupResult, Failure> {
     if !data.join(layout::FORMAT).exists() {
-        let sentence = format!("{} is not a data directory: it has no {}", data.display(), layout::FORMAT);
-        return Err(Failure::Directory(sentence));
+        let message = format!("{} is not a data directory: it has no {}", data.display(), layout::FORMAT);
+        return Err(Failure::Directory(message));
     }
     refuse_inside(data, dir)?;
     let has_backups = backups(dir).is_ok_and(|found| !found.is_empty());

@@ -243,7 +243,7 @@ fn is_paused(client: &mut Client, topic: &str, group: &str) -> bool {
 }
 
 /// Delivers the messages of one reply, and acknowledges them for the group. Returns how many there were, and whether
-/// more may follow, as they do behind a gap.
+/// more may follow, as they do after a gap.
 fn round(
     args: &Args,
     client: &mut Client,

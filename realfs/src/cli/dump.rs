@@ -58,8 +58,8 @@ pub(crate) fn run(args: Args) -> i32 {
             complain("dump", format_args!("cannot write to standard output: {error}"));
             1
         }
-        Err(Failure::Usage(sentence)) => {
-            complain("dump", sentence);
+        Err(Failure::Usage(message)) => {
+            complain("dump", message);
             exit::USAGE
         }
         Err(Failure::Input(error)) => {
@@ -67,11 +67,11 @@ pub(crate) fn run(args: Args) -> i32 {
             exit::DIRECTORY
         }
         Err(Failure::NoSalt) => {
-            let sentence = format_args!(
+            let message = format_args!(
                 "{}: no topic.toml, queue.toml or watermark beside log/, and no record yields the salt of the checksums",
                 args.file.display()
             );
-            complain("dump", sentence);
+            complain("dump", message);
             exit::DIRECTORY
         }
     }
@@ -133,8 +133,8 @@ fn dump(path: &Path, lines: &mut Lines<impl Write>) -> Result<(), Failure> {
     let is_watermark = layout::watermark("").trim_start_matches('/') == name;
     let is_sidecar = name.ends_with(layout::INDEX_SUFFIX);
     if !is_group && !is_watermark && !is_sidecar && !name.ends_with(layout::LOG_SUFFIX) {
-        let sentence = "is no segment (.log), no index (.index), no watermark and no group's .offset file";
-        return Err(Failure::Usage(format!("{} {sentence}", path.display())));
+        let message = "is no segment (.log), no index (.index), no watermark and no group's .offset file";
+        return Err(Failure::Usage(format!("{} {message}", path.display())));
     }
     let file = File::open(path).map_err(Failure::Input)?;
     let metadata = file.metadata().map_err(Failure::Input)?;

@@ -39,7 +39,7 @@ impl Unknown {
         self.similarity >= NEAR
     }
 
-    pub(super) fn sentence(&self) -> String {
+    pub(super) fn message(&self) -> String {
         format!(
             "the variable {PREFIX}{} is unknown, and has no effect; the nearest name is {PREFIX}{}",
             self.name, self.nearest

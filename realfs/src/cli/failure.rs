@@ -84,19 +84,19 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Err(Failure::Output(error)) if error.kind() == io::ErrorKind::BrokenPipe => return 0,
         Err(failure) => failure,
     };
-    let (code, sentence) = match failure {
+    let (code, message) = match failure {
         Failure::Output(error) => (exit::REFUSED, format!("cannot write to standard output: {error}")),
-        Failure::Directory(sentence) => (exit::DIRECTORY, sentence),
-        Failure::Corrupt(sentence) => (exit::CORRUPT, sentence),
-        Failure::Bench(sentence) | Failure::Refused(sentence) => (exit::REFUSED, sentence),
-        Failure::Interrupted(sentence) => (exit::INTERRUPTED, sentence),
+        Failure::Directory(message) => (exit::DIRECTORY, message),
+        Failure::Corrupt(message) => (exit::CORRUPT, message),
+        Failure::Bench(message) | Failure::Refused(message) => (exit::REFUSED, message),
+        Failure::Interrupted(message) => (exit::INTERRUPTED, message),
         // It is not refused, and may not last.
         Failure::Client(error) if error.is(Code::NotReplicated) => (exit::UNKNOWN, error.to_string()),
         Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => {
             (exit::REFUSED, format!("{}{}", crate::escape::readable_names(&error.to_string()), advice(verb, &error)))
         }
-        Failure::Usage(sentence) | Failure::Client(Error::Request(sentence)) => (exit::USAGE, sentence),
-        Failure::Start(sentence) => (exit::NO_CONNECTION, format!("cannot start a broker: {sentence}")),
+        Failure::Usage(message) | Failure::Client(Error::Request(message)) => (exit::USAGE, message),
+        Failure::Start(message) => (exit::NO_CONNECTION, format!("cannot start a broker: {message}")),
         // A broker is there, and the error has its own advice.
         Failure::Client(error) if error.is_tls_failure() => (exit::NO_CONNECTION, error.to_string()),
         Failure::Client(error @ Error::HttpPort) => (exit::NO_CONNECTION, error.to_string()),
@@ -105,7 +105,7 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
             let usual = || "start a broker with `plimsoll serve`, or name another with --address".to_owned();
             (exit::NO_CONNECTION, format!("{error}; {}", pair::advice().unwrap_or_else(usual)))
         }
-        Failure::Unknown(sentence) => (exit::UNKNOWN, sentence),
+        Failure::Unknown(message) => (exit::UNKNOWN, message),
         Failure::Client(error) => {
             let is_closed = matches!(error, Error::Disconnected { .. });
             match is_closed.then(pair::advice).flatten() {
@@ -114,14 +114,14 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
             }
         }
     };
-    complain(verb, sentence);
+    complain(verb, message);
     code
 }
 
 /// The broker's errors name requests of the protocol. This names the commands and flags for them.
 fn advice(verb: &str, error: &Error) -> &'static str {
-    let Error::Broker(refusal) = error else { return "" };
-    match (refusal.known(), refusal.known_cause(), verb.strip_prefix("queue ")) {
+    let Error::Broker(refused) = error else { return "" };
+    match (refused.known(), refused.known_cause(), verb.strip_prefix("queue ")) {
         (_, Some(Cause::SignInRequired), _) => "; on the command line, use --user",
         (_, Some(Cause::UnknownVerb), _) => "; the broker is older than this command, so upgrade it",
         // These send several requests, and the broker names only the right that the first refused one lacks.
@@ -148,14 +148,14 @@ fn advice(verb: &str, error: &Error) -> &'static str {
 }
 
 /// Prints an error message or a warning: one line on standard error. If that is closed, the verb continues.
-pub(crate) fn complain(verb: &str, sentence: impl Display) {
-    let _ = writeln!(io::stderr(), "plimsoll {verb}: {}", one_line(&sentence.to_string()));
+pub(crate) fn complain(verb: &str, message: impl Display) {
+    let _ = writeln!(io::stderr(), "plimsoll {verb}: {}", one_line(&message.to_string()));
 }
 
 /// Prints one line on standard output.
-pub(crate) fn say(sentence: impl Display) -> Result<(), Failure> {
+pub(crate) fn say(message: impl Display) -> Result<(), Failure> {
     let mut out = output();
-    writeln!(out, "{}", escape::text(sentence.to_string()))?;
+    writeln!(out, "{}", escape::text(message.to_string()))?;
     Ok(out.flush()?)
 }
 

@@ -141,7 +141,7 @@ fn find(args: &Args) -> Result<u64, Failure> {
 
 fn is_wanted(args: &Args, message: &Message<'_>) -> bool {
     match (&args.id, &args.key) {
-        (Some(wanted), _) => wanted.is_of(message),
+        (Some(requested), _) => requested.is_of(message),
         (_, Some(key)) => message.key().is_some_and(|found| *found == *key.as_bytes()),
         (None, None) => unreachable!("one of them is required"),
     }
@@ -151,7 +151,7 @@ fn print(args: &Args, message: &Message<'_>, shows_position: bool, out: &mut imp
     let time_ms = message.time_ms().unwrap_or_default();
     let key = message.key();
     let id = message.id().map(|id @ (producer, sequence)| match &args.id {
-        Some(wanted) if wanted.hash == id => wanted.text.clone(),
+        Some(requested) if requested.hash == id => requested.text.clone(),
         _ => format!("{producer}:{sequence}"),
     });
     if args.json {

@@ -76,9 +76,9 @@ fn page(words: &[String], mut command: Command) -> Result<(), Failure> {
     command.build();
     // The page of `queue work` is called plimsoll-queue-work.
     let (listed, name) = (list(&command, ""), words.join("-").replace(' ', "-"));
-    let wanted = listed.lines().find(|line| line.replace(' ', "-") == name).map_or(words.join(" "), String::from);
-    for word in wanted.split_whitespace() {
-        let wrong = || Failure::Usage(format!("there is no verb {wanted}; `plimsoll manual --list` lists them"));
+    let requested = listed.lines().find(|line| line.replace(' ', "-") == name).map_or(words.join(" "), String::from);
+    for word in requested.split_whitespace() {
+        let wrong = || Failure::Usage(format!("there is no verb {requested}; `plimsoll manual --list` lists them"));
         command = command.find_subcommand(word).cloned().ok_or_else(wrong)?;
     }
     let mut page = Vec::new();

@@ -48,13 +48,13 @@ pub(crate) fn run(args: Args) -> i32 {
 }
 
 fn groups(args: &Args) -> Result<(), Failure> {
-    let Listing { shown, at, .. } = &args.listing;
+    let Listing { view, at, .. } = &args.listing;
     if let Some(group) = args.group.as_ref().filter(|_| args.delete) {
         return kafka::delete(&at.connection, group, args.yes);
     }
-    shown.print("groups", at.connection.connect_to_logs()?, |client, out| match &args.group {
-        Some(group) => kafka::describe(&client.kafka_group(group)?, shown, out),
-        None if args.kafka => kafka::list(&client.kafka_groups()?, shown, out),
+    view.print("groups", at.connection.connect_to_logs()?, |client, out| match &args.group {
+        Some(group) => kafka::describe(&client.kafka_group(group)?, view, out),
+        None if args.kafka => kafka::list(&client.kafka_groups()?, view, out),
         None => list(client, &args.listing, out),
     })
 }
@@ -104,10 +104,10 @@ fn list(client: &mut Client, listing: &Listing, out: &mut dyn Write) -> Result<(
     if rows.is_empty() && !listing.all {
         super::hints::tell_of_groups_elsewhere(client, "groups", topic);
     }
-    if listing.shown.json {
+    if listing.view.json {
         writeln!(out, "{}", escape::json(&rows.iter().map(object).collect::<Value>()))?;
     } else {
-        Table::of(&COLUMNS, &rows, listing.shown.wide).print(out)?;
+        Table::of(&COLUMNS, &rows, listing.view.wide).print(out)?;
     }
     HeldBack::tell_for_list(client, "groups", listing);
     Ok(served.finish()?)
@@ -117,7 +117,7 @@ fn add_members(rows: &mut [Row], groups: &[KafkaGroup]) {
     let mut rows: BTreeMap<(String, String), &mut Row> =
         rows.iter_mut().map(|row| ((row.status.group.clone(), row.log.clone()), row)).collect();
     for group in groups {
-        let name = kafka::shown_name(&group.name);
+        let name = kafka::display_name(&group.name);
         for offset in &group.offsets {
             let logs = match offset.topic.strip_suffix(".dead").zip(offset.partition.checked_sub(1)) {
                 // Partition 0 of `shop.dead` is that log itself.

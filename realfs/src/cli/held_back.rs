@@ -53,7 +53,7 @@ pub(super) struct HeldBack {
     command: &'static str,
     /// A topic or one partition. `None`: all.
     name: Option<String>,
-    asked: Option<Instant>,
+    requested: Option<Instant>,
     /// The logs that were held back at the last look, each with the offset.
     told: BTreeSet<(String, u64)>,
     /// The replicated watermark at the last look, if messages were above it.
@@ -66,7 +66,7 @@ impl HeldBack {
         HeldBack {
             command,
             name: name.map(String::from),
-            asked: None,
+            requested: None,
             told: BTreeSet::new(),
             replicated: None,
             has_told_of_copies: false,
@@ -75,7 +75,7 @@ impl HeldBack {
 
     /// A list that is repeated names only the transactions that are stuck.
     pub(super) fn tell_for_list(client: &mut Client, command: &'static str, listing: &Listing) {
-        let age = if listing.shown.watch.is_some() { PATIENCE } else { Duration::ZERO };
+        let age = if listing.view.watch.is_some() { PATIENCE } else { Duration::ZERO };
         HeldBack::new(command, (!listing.all).then_some(&listing.at.topic)).tell_if_older(client, age);
     }
 
@@ -91,8 +91,8 @@ impl HeldBack {
 
     /// For a command that has found no message, and goes on waiting.
     pub(super) fn tell_if_stuck(&mut self, client: &mut Client) {
-        if self.asked.is_none_or(|asked| asked.elapsed() >= PATIENCE) {
-            self.asked = Some(Instant::now());
+        if self.requested.is_none_or(|requested| requested.elapsed() >= PATIENCE) {
+            self.requested = Some(Instant::now());
             self.tell_if_older(client, PATIENCE);
         }
     }

@@ -145,10 +145,10 @@ fn import(args: &Args) -> Result<i32, Failure> {
     let has_all_earlier_lines =
         has_wrong_line && lost.is_none() && summary.refused_label.is_none() && summary.unknown == 0;
     let failure = stopped.or(lost.map(Failure::Client)).map(|failure| match failure {
-        Failure::Usage(sentence) | Failure::Client(Error::Request(sentence)) => {
-            Failure::Usage(format!("line {line}: {sentence}"))
+        Failure::Usage(message) | Failure::Client(Error::Request(message)) => {
+            Failure::Usage(format!("line {line}: {message}"))
         }
-        Failure::Refused(sentence) => Failure::Refused(format!("line {line}: {sentence}")),
+        Failure::Refused(message) => Failure::Refused(format!("line {line}: {message}")),
         Failure::Client(Error::Broker(error)) if !error.may_have_taken_effect() => {
             Failure::Refused(format!("line {}: {error}", summary.refused_label.unwrap_or(line)))
         }

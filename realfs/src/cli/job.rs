@@ -117,14 +117,14 @@ fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
     if !steps.is_empty() {
         return Ok(steps);
     }
-    let mut wanted = JobSearch::new().last(args.last.into());
+    let mut requested = JobSearch::new().last(args.last.into());
     if let Some(id) = id {
-        wanted = wanted.id(id);
+        requested = requested.id(id);
     }
     if let Some(key) = key {
-        wanted = wanted.key(key.as_bytes());
+        requested = requested.key(key.as_bytes());
     }
-    let steps = search(client, topic, logs.clone(), wanted)?;
+    let steps = search(client, topic, logs.clone(), requested)?;
     // This comes last, because an id or a key can have the same shape.
     if steps.is_empty()
         && let (Some(offset), [log]) = (args.job.as_deref().and_then(offset_in_redis_id), &logs[..])
@@ -151,7 +151,7 @@ fn offset_in_redis_id(name: &str) -> Option<u64> {
     name.strip_suffix("-1")?.parse().ok()
 }
 
-fn search(client: &mut Client, topic: &str, logs: Vec<Log>, wanted: JobSearch<'_>) -> Result<Vec<JobStep>, Failure> {
+fn search(client: &mut Client, topic: &str, logs: Vec<Log>, requested: JobSearch<'_>) -> Result<Vec<JobStep>, Failure> {
     let [start, end] = ["start", "end"].map(|word| word.parse::<Bound>().expect("it is a place"));
     let scans = Scan::plan(client, logs, start, end, std::time::Duration::ZERO)?;
     let progress = progress::begin("job", Unit::Messages, scans.iter().map(Scan::size).sum());
@@ -163,7 +163,7 @@ fn search(client: &mut Client, topic: &str, logs: Vec<Log>, wanted: JobSearch<'_
         };
         progress.set_position(scans.iter().map(read_of).sum());
     };
-    let found = client.search_jobs(topic, wanted.on_progress(&show_progress));
+    let found = client.search_jobs(topic, requested.on_progress(&show_progress));
     progress.finish_and_clear();
     // A broker before 0.6.20 takes the key and the id for a syntax error.
     if found.as_ref().is_err_and(|error| error.is(Code::BadRequest)) {

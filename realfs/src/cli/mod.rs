@@ -46,7 +46,6 @@ mod segment;
 mod serve;
 mod set_aside;
 mod settings;
-mod shown;
 mod signals;
 mod status;
 mod stdout;
@@ -63,6 +62,7 @@ mod transactions;
 mod user;
 pub(crate) mod values;
 mod verify;
+mod view;
 
 use crate::escape;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -178,7 +178,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
     if !matches!(cli.command, Command::Serve(_)) {
         let is_about_settings = matches!(cli.command, Command::Config(_));
         for unknown in environment::unknown().iter().filter(|unknown| is_about_settings || unknown.is_near_miss()) {
-            failure::complain("warning", unknown.sentence());
+            failure::complain("warning", unknown.message());
         }
     }
     match cli.command {

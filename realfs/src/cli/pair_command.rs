@@ -105,9 +105,9 @@ fn accept(connection: &Connection, accepts_sign_in: bool) -> Result<(), Failure>
         say(format_args!("accepted the difference in {}", escape::text(&description)))?;
     }
     if !is_replicated {
-        let sentence = "the primary has accepted, but the store does not have that yet, so a takeover could undo it; \
+        let message = "the primary has accepted, but the store does not have that yet, so a takeover could undo it; \
                         run this again when the store answers";
-        return Err(Failure::Unknown(sentence.into()));
+        return Err(Failure::Unknown(message.into()));
     }
     if open.is_empty() { say("no difference is left to accept") } else { Ok(()) }
 }

@@ -1,8 +1,8 @@
 //! The arguments that name a topic, or every topic.
 
 use super::connection::{Connection, topic_name};
-use super::shown::Shown;
 use super::topic_names;
+use super::view::ViewArgs;
 use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::format::layout;
 
@@ -23,7 +23,7 @@ pub(crate) struct Listing {
     #[arg(long, conflicts_with = "topic")]
     pub(crate) all: bool,
     #[command(flatten)]
-    pub(crate) shown: Shown,
+    pub(crate) view: ViewArgs,
     #[command(flatten)]
     pub(crate) at: TopicAddress,
 }

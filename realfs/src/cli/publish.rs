@@ -161,20 +161,20 @@ pub(crate) fn run(mut args: Args) -> i32 {
     if args.topic.is_none() && args.payloads.first().is_some_and(|first| first.starts_with('@')) {
         match topic_name(&args.payloads.remove(0)) {
             Ok(name) => args.topic = Some(name),
-            Err(sentence) => return exit_code("pub", Err(Failure::Usage(sentence))),
+            Err(message) => return exit_code("pub", Err(Failure::Usage(message))),
         }
     }
     if args.whole && !args.payloads.is_empty() {
-        let sentence = "--whole takes standard input or --file, not arguments".to_owned();
-        return exit_code("pub", Err(Failure::Usage(sentence)));
+        let message = "--whole takes standard input or --file, not arguments".to_owned();
+        return exit_code("pub", Err(Failure::Usage(message)));
     }
     if args.file.is_some() && !args.payloads.is_empty() {
-        let sentence = "--file cannot be used with messages as arguments; a topic is written @orders".to_owned();
-        return exit_code("pub", Err(Failure::Usage(sentence)));
+        let message = "--file cannot be used with messages as arguments; a topic is written @orders".to_owned();
+        return exit_code("pub", Err(Failure::Usage(message)));
     }
     if args.once && args.file.is_none() {
-        let sentence = "--once needs --file; for arguments or a pipe, give the messages ids with --producer".to_owned();
-        return exit_code("pub", Err(Failure::Usage(sentence)));
+        let message = "--once needs --file; for arguments or a pipe, give the messages ids with --producer".to_owned();
+        return exit_code("pub", Err(Failure::Usage(message)));
     }
     let source = match Source::open(&args).and_then(|source| source.checked_for_id(&args)) {
         Ok(source) => source,
@@ -308,8 +308,8 @@ impl Lines {
         let max = self.bytes_max;
         if value.len() as u64 > max {
             // Of a line that is much too long, only the beginning was read.
-            let sentence = format!("TOO_LARGE line {number} has more than the {max} bytes that the broker takes");
-            return Err(Failure::Refused(sentence));
+            let message = format!("TOO_LARGE line {number} has more than the {max} bytes that the broker takes");
+            return Err(Failure::Refused(message));
         }
         Ok(())
     }
@@ -333,7 +333,7 @@ impl Lines {
                 messages(summary.stored - summary.duplicates)
             ),
         };
-        // Whoever went on behind that line would lose the batch that was being gathered.
+        // Whoever went on after that line would lose the batch that was being gathered.
         let rest = match summary.unsent {
             unsent @ 1.. if !matches!(failure, Failure::Client(_)) => {
                 format!("{rest}, nor the incomplete batch of {} that ends there", messages(unsent))
@@ -345,9 +345,9 @@ impl Lines {
                 let line = summary.refused_label.unwrap_or(self.done);
                 Failure::Refused(format!("{error}; this is about line {line}{rest}"))
             }
-            Failure::Refused(sentence) => Failure::Refused(sentence + &rest),
-            Failure::Usage(sentence) => Failure::Usage(sentence + &rest),
-            Failure::Interrupted(sentence) => Failure::Interrupted(sentence + &rest),
+            Failure::Refused(message) => Failure::Refused(message + &rest),
+            Failure::Usage(message) => Failure::Usage(message + &rest),
+            Failure::Interrupted(message) => Failure::Interrupted(message + &rest),
             failure => failure,
         }
     }

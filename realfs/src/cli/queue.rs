@@ -182,13 +182,13 @@ fn text(value: Option<String>) -> String {
 }
 
 fn pending(PendingArgs { group, paging }: &PendingArgs) -> Result<(), Failure> {
-    paging.shown.print("queue pending", paging.at.connection.connect_to_logs()?, |client, out| {
+    paging.view.print("queue pending", paging.at.connection.connect_to_logs()?, |client, out| {
         let logs = partitions::logs(client, &paging.at.topic)?;
         let mut columns = PENDING;
         if needs_positions(&paging.at.topic, &logs) {
             columns[0] = paging::job_column();
         }
-        if !paging.shown.wide {
+        if !paging.view.wide {
             columns[PENDING.len() - 2].2 = |message| text(message.error.as_deref().map(brief));
         }
         paging.print(out, group, &columns, &logs, |log, from, max| {

@@ -6,7 +6,7 @@ mod heal;
 use super::failure::{complain, output};
 use super::offline::{Access, Offline};
 use super::progress::{self, Unit};
-use super::verify::shown_name;
+use super::verify::display_name;
 use crate::{escape, exit};
 use plimsoll_core::damage::repair::{DamagedRange, Decisions, GroupOffset, Healed, Losses, Options, Repair, Repairer};
 use plimsoll_core::format::{layout, names};
@@ -87,8 +87,8 @@ fn transaction(text: &str) -> Result<(i64, u64), String> {
 pub(crate) fn run(args: Args) -> i32 {
     let (healed, repair) = match repair(&args) {
         Ok(both) => both,
-        Err(sentence) => {
-            complain("repair", sentence);
+        Err(message) => {
+            complain("repair", message);
             return exit::DIRECTORY;
         }
     };
@@ -127,7 +127,7 @@ fn status(args: &Args, healed: &Healed, repair: &Repair) -> &'static str {
 fn repair(args: &Args) -> Result<(Healed, Repair), String> {
     let in_place = args.in_place || args.output.is_some();
     let dir = args.output.as_ref().unwrap_or(&args.dir);
-    let shown = |sentence: String| format!("{}: {sentence}", dir.display());
+    let shown = |message: String| format!("{}: {message}", dir.display());
     let copies = heal::copies_of(&args.dir, &args.copy)?;
     // A copy reads everything once more, and so does healing.
     let times = 1 + u64::from(args.output.is_some()) + u64::from(!copies.is_empty());
@@ -263,9 +263,9 @@ fn print_losses(out: &mut impl Write, healed: &Healed, repair: &Repair, is_done:
         (_, false) => writeln!(out, "A repair would lose {}, {durable} of them DURABLE.", count(lost, "message"))?,
     }
     if losses.is_upper_bound {
-        let sentence = "That is an upper bound: it may include messages that were removed or never committed, and \
+        let message = "That is an upper bound: it may include messages that were removed or never committed, and \
                         markers of transactions.";
-        print_wrapped(out, "", sentence)?;
+        print_wrapped(out, "", message)?;
     }
     if losses.may_lack_newest {
         writeln!(out, "A topic without its watermark may also lack its newest messages. Their number is unknown.")?;
@@ -324,7 +324,7 @@ fn folder_of(dir: &Path, topic: &str) -> String {
 
 /// What it means that records of the commit log are lost.
 fn lost_records(repair: &Repair) -> String {
-    let affected = match Vec::from_iter(affected(repair).into_iter().map(shown_name)).join(", ") {
+    let affected = match Vec::from_iter(affected(repair).into_iter().map(display_name)).join(", ") {
         topics if topics.is_empty() => String::new(),
         topics => format!(" These topics are known to be affected: {topics}."),
     };
@@ -379,9 +379,9 @@ fn count(n: u64, what: &str) -> String {
 }
 
 /// Prints a sentence in lines that fit.
-fn print_wrapped(out: &mut impl Write, indent: &str, sentence: &str) -> io::Result<()> {
+fn print_wrapped(out: &mut impl Write, indent: &str, message: &str) -> io::Result<()> {
     let mut line = String::new();
-    for word in sentence.split_whitespace() {
+    for word in message.split_whitespace() {
         if !line.is_empty() && indent.len() + line.len() + 1 + word.len() > COLUMNS {
             writeln!(out, "{indent}{line}")?;
             line.clear();

@@ -45,7 +45,7 @@ fn restore(args: &Args) -> Result<(), Failure> {
     let backup = chosen(&args.backup)?;
     refuse_used(dir)?;
     // The lock keeps a broker from starting meanwhile.
-    let _locked = Directory::open(dir).map_err(|why| Failure::Directory(why.sentence()))?;
+    let _locked = Directory::open(dir).map_err(|why| Failure::Directory(why.message()))?;
     let growing = growing_in(dir);
     for path in [&growing, &dir.join(layout::TOPICS)] {
         match fs::remove_dir_all(path) {
@@ -91,8 +91,8 @@ fn restore(args: &Args) -> Result<(), Failure> {
 /// The backup that a path names: itself, or the newest one in it.
 fn chosen(path: &Path) -> Result<PathBuf, Failure> {
     if path.to_string_lossy().ends_with(layout::TMP) {
-        let sentence = format!("{} is a backup that was interrupted; name another", path.display());
-        return Err(Failure::Directory(sentence));
+        let message = format!("{} is a backup that was interrupted; name another", path.display());
+        return Err(Failure::Directory(message));
     }
     if path.join(layout::FORMAT).exists() {
         return Ok(path.to_owned());

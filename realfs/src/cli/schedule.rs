@@ -2,8 +2,8 @@
 
 use super::connection::{Connection, topic_name};
 use super::failure::{Failure, complain, exit_code, output, say};
-use super::shown::Shown;
 use super::table::{Column, Table, When};
+use super::view::ViewArgs;
 use super::{escape, hints, time, topic_names, values};
 use crate::schedule_json::{Overlap, ShownSchedule};
 use clap::Subcommand;
@@ -99,7 +99,7 @@ struct ListArgs {
     #[arg(long, value_name = "TOPIC", value_parser = topic_name, add = topic_names::completer())]
     topic: Option<String>,
     #[command(flatten)]
-    shown: Shown,
+    view: ViewArgs,
     #[command(flatten)]
     connection: Connection,
 }
@@ -112,7 +112,7 @@ pub(crate) fn run(args: Args) -> i32 {
             let printed = args
                 .connection
                 .connect_to_logs()
-                .and_then(|client| args.shown.print("schedule list", client, |client, out| list(client, &args, out)));
+                .and_then(|client| args.view.print("schedule list", client, |client, out| list(client, &args, out)));
             exit_code("schedule list", printed)
         }
         Verb::Pause(named) => exit_code("schedule pause", pause(&named)),
@@ -237,11 +237,11 @@ fn list(client: &mut Client, args: &ListArgs, out: &mut dyn Write) -> Result<(),
         Some(topic) => client.schedules(topic)?,
         None => client.all_schedules()?,
     };
-    if args.shown.json {
+    if args.view.json {
         let objects = serde_json::to_value(Vec::from_iter(all.iter().map(ShownSchedule::of)))?;
         return Ok(writeln!(out, "{}", escape::json(&objects))?);
     }
-    Table::of(&COLUMNS, &all, args.shown.wide).print(out)?;
+    Table::of(&COLUMNS, &all, args.view.wide).print(out)?;
     for Schedule { topic, name, problem, .. } in &all {
         if let Some(problem) = problem {
             writeln!(out, "{}", escape::text(format!("{name} of {topic}: {problem}")))?;

@@ -4,7 +4,7 @@ use super::environment;
 use super::failure::complain;
 use super::settings::{self, CommandLineSettings};
 use crate::exit;
-use crate::server::{self, Refusal};
+use crate::server::{self, StartError};
 
 /// Run the broker on a data directory.
 #[derive(clap::Args, Debug)]
@@ -33,10 +33,10 @@ pub(crate) struct Args {
 /// Serves until the broker stops or halts.
 pub(crate) fn run(args: Args) -> i32 {
     let served = settings::resolve(&args.given)
-        .map_err(|sentence| Refusal { exit_code: exit::USAGE, sentence })
+        .map_err(|message| StartError { exit_code: exit::USAGE, message })
         .and_then(|resolved| {
             let first = resolved.options.clone();
-            environment::unknown().iter().for_each(|unknown| first.log.warn(unknown.sentence()));
+            environment::unknown().iter().for_each(|unknown| first.log.warn(unknown.message()));
             let (data, has_copies) = (first.data.clone(), !first.copies.is_empty());
             let hint = if first.config.serve_healthy { "" } else { "; with --serve-healthy the other topics are served" };
             let served = server::serve(resolved.options, Box::new(move || settings::reload(&args.given, &first)));
@@ -49,8 +49,8 @@ pub(crate) fn run(args: Args) -> i32 {
             }
             served
         });
-    served.unwrap_or_else(|refusal| {
-        complain("serve", refusal.sentence);
-        refusal.exit_code
+    served.unwrap_or_else(|error| {
+        complain("serve", error.message);
+        error.exit_code
     })
 }

@@ -590,8 +590,8 @@ impl ResolvedSettings {
     fn validate(&self) -> Result<(), String> {
         let ProcessOptions { config, advertised_listeners, listen, .. } = &self.options;
         let of_listeners = AdvertisedListener::check_all(advertised_listeners, listen);
-        config.validate().and(of_listeners.map_err(|why| format!("advertise-listener {why}"))).map_err(|sentence| {
-            let (name, why) = sentence.split_once(' ').unwrap_or_default();
+        config.validate().and(of_listeners.map_err(|why| format!("advertise-listener {why}"))).map_err(|message| {
+            let (name, why) = message.split_once(' ').unwrap_or_default();
             let origin = SETTINGS.iter().position(|setting| setting.name == name).map(|at| &self.origins[at]);
             format!("{} {why}", origin.unwrap_or(&Origin::Default).subject(name))
         })
@@ -642,10 +642,10 @@ pub(crate) fn resolve(given: &CommandLineSettings) -> Result<ResolvedSettings, S
 /// # Errors
 /// As [`resolve`].
 pub(crate) fn reload(given: &CommandLineSettings, first: &ProcessOptions) -> Result<ReloadedSettings, String> {
-    let wanted = resolve(given)?.options;
-    let (config, advertised_listeners) = (wanted.config.clone(), wanted.advertised_listeners.clone());
+    let requested = resolve(given)?.options;
+    let (config, advertised_listeners) = (requested.config.clone(), requested.advertised_listeners.clone());
     // The broker decides about its own, and the event loop applies the addresses. The rest is used only at the start.
-    let mut elsewhere = wanted;
+    let mut elsewhere = requested;
     elsewhere.config = first.config.clone();
     elsewhere.advertised_listeners.clone_from(&first.advertised_listeners);
     let differs = |setting: &&Setting| (setting.show)(first) != (setting.show)(&elsewhere);
@@ -797,7 +797,7 @@ mod tests {
 
     #[test]
     fn a_mistake_says_where_and_what() {
-        for (text, sentence) in [
+        for (text, message) in [
             ("\nsegment_bytes = 5\n", "plimsoll.conf:2: there is no setting segment_bytes; it is called segment-bytes"),
             (
                 "standby = true\n",
@@ -813,14 +813,14 @@ mod tests {
             ("disk-threads = 0\n", "plimsoll.conf:1: disk-threads must be 1 to 64, not 0"),
         ] {
             let told = from_file(text).err().expect("a mistake");
-            assert!(told.starts_with(sentence), "{text:?}: {told}");
+            assert!(told.starts_with(message), "{text:?}: {told}");
             assert!(!told.contains('\n'), "{told:?}");
         }
-        for (flag, text, sentence) in [
+        for (flag, text, message) in [
             ("--segment-bytes", "5", "--segment-bytes must be 512 to 1TiB, not 5"),
             ("--pad-forces", "5", "--pad-forces must be off or a power of two from 512 to 16KiB, not 5"),
         ] {
-            assert_eq!(resolve(&given(&[flag, text]).expect("flags")).err().expect("a mistake"), sentence);
+            assert_eq!(resolve(&given(&[flag, text]).expect("flags")).err().expect("a mistake"), message);
         }
     }
 }

@@ -3,9 +3,9 @@
 use super::connection::{Connection, topic_name};
 use super::failure::{Failure, exit_code, messages, say};
 use super::partitions::{Owners, ServedLogs, merge_rows};
-use super::shown::Shown;
 use super::table::{Column, Table, When};
 use super::transactions::{self, Blocker, duration_cell};
+use super::view::ViewArgs;
 use super::{escape, pair, topic_names};
 use crate::ages::value;
 use plimsoll_client::{Client, Error, Measured, TopicStatus, addresses};
@@ -37,7 +37,7 @@ pub(crate) struct Args {
     #[arg(long)]
     partitions: bool,
     #[command(flatten)]
-    shown: Shown,
+    view: ViewArgs,
     #[command(flatten)]
     connection: Connection,
 }
@@ -45,7 +45,7 @@ pub(crate) struct Args {
 /// Prints the status.
 pub(crate) fn run(args: Args) -> i32 {
     let result = match status(&args) {
-        Err(Failure::Client(error @ (Error::Disconnected { .. } | Error::Connect { .. }))) if !args.shown.json => {
+        Err(Failure::Client(error @ (Error::Disconnected { .. } | Error::Connect { .. }))) if !args.view.json => {
             status_of_standby(&args, error)
         }
         result => result,
@@ -62,7 +62,7 @@ fn status_of_standby(args: &Args, error: Error) -> Result<(), Failure> {
 }
 
 fn status(args: &Args) -> Result<(), Failure> {
-    args.shown.print("status", args.connection.connect_to_logs()?, |client, out| {
+    args.view.print("status", args.connection.connect_to_logs()?, |client, out| {
         let (mut topics, mut quarantined) = (Vec::new(), Vec::new());
         let served = args.topic.as_deref().map(|topic| ServedLogs::ask(client, Some(topic))).transpose()?;
         match &served {
@@ -81,7 +81,7 @@ fn status(args: &Args) -> Result<(), Failure> {
             }
         }
         let is_one_log = matches!(&topics[..], [only] if args.topic.as_ref() == Some(&only.topic));
-        let owners = match args.partitions || args.shown.json || is_one_log {
+        let owners = match args.partitions || args.view.json || is_one_log {
             true => Owners::default(),
             false => Owners::ask(client, topics.iter().map(|log| log.topic.as_str()))?,
         };
@@ -99,7 +99,7 @@ fn status(args: &Args) -> Result<(), Failure> {
         let blockers_of = |topic: &TopicStatus| blockers.get(&topic.topic).map_or(&[][..], Vec::as_slice);
         let mut notes = if args.topic.is_none() { broker_notes(&metrics) } else { weakened_promise(&metrics) };
         notes.extend(losses);
-        if args.shown.json {
+        if args.view.json {
             for line in &notes {
                 eprintln!("plimsoll status: {line}");
             }
@@ -110,7 +110,7 @@ fn status(args: &Args) -> Result<(), Failure> {
             writeln!(out, "{}", escape::json(&objects))?;
             return Ok(served.map_or(Ok(()), ServedLogs::finish)?);
         }
-        let mut table = Table::of(&COLUMNS, &topics, args.shown.wide);
+        let mut table = Table::of(&COLUMNS, &topics, args.view.wide);
         if topics.iter().any(|topic| topic.partitions.is_some()) {
             table.column("partitions", topics.iter().map(|topic| topic.partitions.unwrap_or(1).to_string()));
         }
@@ -158,7 +158,7 @@ fn removed_jobs(all: &[Measured], logs: &[TopicStatus]) -> Vec<String> {
     let mut lines = Vec::new();
     for of in all {
         let (Some(log), Some(count)) = (value(of, "topic"), value(of, "removed_jobs_total")) else { continue };
-        if count != "0" && logs.iter().any(|shown| shown.topic == log) {
+        if count != "0" && logs.iter().any(|view| view.topic == log) {
             let jobs = if count == "1" { "job" } else { "jobs" };
             lines.push(format!(
                 "topic {} has lost {count} unfinished {jobs} to its own retention; use --retain-consumed in its place",

@@ -132,9 +132,9 @@ static WAS_CLOSED: AtomicBool = AtomicBool::new(false);
 #[unsafe(link_section = ".init_array")]
 #[used]
 static CONSTRUCTOR: extern "C" fn() = {
-    extern "C" fn note_if_closed() {
+    extern "C" fn record_if_closed() {
         // SAFETY: F_GETFD only reads the flags of a descriptor, and fails if it is not open.
         WAS_CLOSED.store(unsafe { libc::fcntl(libc::STDOUT_FILENO, libc::F_GETFD) } < 0, Ordering::Relaxed);
     }
-    note_if_closed
+    record_if_closed
 };

@@ -174,10 +174,10 @@ fn create(args: &CreateArgs) -> Result<(), Failure> {
     let existed = client.settings(&args.topic).is_ok();
     client.create(&args.topic, &borrowed(&args.words.0)).map_err(|error| match error {
         // The broker's advice names requests of the protocol.
-        Error::Broker(refusal) if refusal.known_cause() == Some(Cause::OtherSettings) => Failure::Refused(format!(
+        Error::Broker(refused) if refused.known_cause() == Some(Cause::OtherSettings) => Failure::Refused(format!(
             "{code} topic {name} already exists, with other settings; see `plimsoll topic show {word}`, and use \
              `plimsoll topic alter {word}`",
-            code = refusal.code.as_str(),
+            code = refused.code.as_str(),
             name = args.topic,
             word = escape::shell_word(&args.topic)
         )),
@@ -190,8 +190,8 @@ fn create(args: &CreateArgs) -> Result<(), Failure> {
 }
 
 fn has_priorities(client: &mut Client, topic: &str) -> Result<bool, Error> {
-    let wanted = Setting::Priorities.definition().name;
-    Ok(client.settings(topic)?.iter().any(|(name, value, _)| name == wanted && value != "0"))
+    let requested = Setting::Priorities.definition().name;
+    Ok(client.settings(topic)?.iter().any(|(name, value, _)| name == requested && value != "0"))
 }
 
 fn alter(args: &AlterArgs) -> Result<(), Failure> {

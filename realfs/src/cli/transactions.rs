@@ -3,8 +3,8 @@
 use super::connection::Connection;
 use super::escape;
 use super::failure::{Failure, exit_code, say};
-use super::shown::Shown;
 use super::table::{Column, Table, When};
+use super::view::ViewArgs;
 use clap::builder::NonEmptyStringValueParser;
 use plimsoll_client::{Client, Error, KAFKA_GROUP_PREFIX, KafkaTransaction};
 use serde_json::{Value, json};
@@ -37,7 +37,7 @@ pub(crate) struct Args {
     #[arg(long, requires = "abort")]
     yes: bool,
     #[command(flatten)]
-    shown: Shown,
+    view: ViewArgs,
     #[command(flatten)]
     connection: Connection,
 }
@@ -49,7 +49,7 @@ pub(crate) fn run(args: Args) -> i32 {
         _ => args
             .connection
             .connect_to_logs()
-            .and_then(|client| args.shown.print("transactions", client, |client, out| list(client, &args, out))),
+            .and_then(|client| args.view.print("transactions", client, |client, out| list(client, &args, out))),
     };
     exit_code("transactions", result)
 }
@@ -82,14 +82,14 @@ fn list(client: &mut Client, args: &Args, out: &mut dyn Write) -> Result<(), Fai
         Some(id) => Vec::from_iter(client.kafka_transaction(id)?),
         None => oldest_first(client)?,
     };
-    if args.shown.json {
+    if args.view.json {
         return Ok(writeln!(out, "{}", escape::json(&all.iter().map(object).collect::<Value>()))?);
     }
     if let (Some(id), []) = (&args.id, &all[..]) {
         let id = escape::text(id.as_str());
         return Ok(writeln!(out, "no open transaction has the id {id}; plimsoll transactions lists the open ones")?);
     }
-    Table::of(&COLUMNS, &all, args.shown.wide).print(out)?;
+    Table::of(&COLUMNS, &all, args.view.wide).print(out)?;
     if let (Some(_), [only]) = (&args.id, &all[..]) {
         let mut table = Table::new(&["topic", "partition", "first offset"]);
         for place in &only.partitions {

@@ -317,11 +317,11 @@ fn list(args: &ListArgs) -> Result<(), Failure> {
     let has_provisioner = users.iter().any(|user| user.rights.permit(Right::Provision, ""));
     let of_environment = std::env::var("PLIMSOLL_ADDRESS").ok().and_then(|text| connection::address(&text).ok());
     let address = args.address.clone().or(of_environment.filter(|_| has_provisioner));
-    let asked = match &address {
+    let requested = match &address {
         Some(address) => ask_for_provisioned(address, &args.security),
         None => Ok(Vec::new()),
     };
-    let of_kafka = asked.as_deref().unwrap_or_default();
+    let of_kafka = requested.as_deref().unwrap_or_default();
     let mut out = output();
     if args.json {
         let mut all = Vec::new();
@@ -352,7 +352,7 @@ fn list(args: &ListArgs) -> Result<(), Failure> {
         complain("user list", format_args!("to see the users that Kafka's tools have made too, add --address"));
     }
     // The users of the file are shown even if the broker can't be asked.
-    asked.map(drop)
+    requested.map(drop)
 }
 
 fn ask_for_provisioned(address: &str, security: &Security) -> Result<Vec<KafkaUser>, Failure> {
@@ -405,7 +405,7 @@ fn read(path: &Path) -> Result<Secret, Failure> {
 }
 
 fn parse(path: &Path, text: &Secret) -> Result<Users, Failure> {
-    Users::parse(text.expose()).map_err(|sentence| Failure::Usage(format!("{}: {sentence}", path.display())))
+    Users::parse(text.expose()).map_err(|message| Failure::Usage(format!("{}: {message}", path.display())))
 }
 
 /// Replaces or removes the line of a user, as `edit` leaves that user. Returns whether the file had one.

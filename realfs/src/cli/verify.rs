@@ -40,8 +40,8 @@ pub(crate) struct Args {
 pub(crate) fn run(args: Args) -> i32 {
     let findings = match inspect(&args.dir) {
         Ok(findings) => findings,
-        Err(sentence) => {
-            complain("verify", sentence);
+        Err(message) => {
+            complain("verify", message);
             return exit::DIRECTORY;
         }
     };
@@ -82,7 +82,7 @@ fn inspect(dir: &Path) -> Result<DirectoryInspection, String> {
             Err(format!("{} is not a data directory yet: no broker has finished a start in it", dir.display()))
         }
         Ok(findings) => Ok(findings),
-        Err(sentence) => Err(format!("{}: {sentence}", dir.display())),
+        Err(message) => Err(format!("{}: {message}", dir.display())),
     }
 }
 
@@ -97,7 +97,7 @@ fn in_commit_log(log: &LogInspection) -> u64 {
 }
 
 /// The name of a folder as its user writes it.
-pub(super) fn shown_name(folder: &str) -> String {
+pub(super) fn display_name(folder: &str) -> String {
     escape::text(&*names::unescape(folder))
 }
 
@@ -106,7 +106,7 @@ fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryInspection) -> io
     let logs = || topics(findings).flat_map(LogInspection::with_queues);
     for topic in logs() {
         table.row([
-            shown_name(&topic.full_name()),
+            display_name(&topic.full_name()),
             topic.conclusion.as_str().to_owned(),
             topic.records.to_string(),
             topic.start.to_string(),
@@ -128,10 +128,10 @@ fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryInspection) -> io
         writeln!(out, "unknown: {path} (not Plimsoll's; left alone)")?;
     }
     for folder in &findings.stray_partitions {
-        writeln!(out, "stray partition: {} (no topic has it; served as a topic of its own)", shown_name(folder))?;
+        writeln!(out, "stray partition: {} (no topic has it; served as a topic of its own)", display_name(folder))?;
     }
     for folder in &findings.missing_partitions {
-        writeln!(out, "missing partition: {}", shown_name(folder))?;
+        writeln!(out, "missing partition: {}", display_name(folder))?;
     }
     let is = |topic: &LogInspection, conclusion| topic.with_queues().any(|log| log.conclusion == conclusion);
     let count = |conclusion| topics(findings).filter(|topic| is(topic, conclusion)).count();
@@ -184,9 +184,9 @@ fn notes(out: &mut impl Write, topic: &LogInspection) -> io::Result<()> {
         None if is_commit_log => {
             writeln!(out, "\ncommit log\n  {}; records: {}", topic.conclusion.as_str(), topic.records)?
         }
-        None => writeln!(out, "\ntopic {}", shown_name(&topic.name))?,
+        None => writeln!(out, "\ntopic {}", display_name(&topic.name))?,
         Some((confirmed, pending)) => {
-            writeln!(out, "\nwork queue {}", shown_name(&topic.full_name()))?;
+            writeln!(out, "\nwork queue {}", display_name(&topic.full_name()))?;
             writeln!(out, "  confirmed: all below {confirmed}; reserved once and not confirmed: {pending}")?;
         }
     }
@@ -208,7 +208,7 @@ fn notes(out: &mut impl Write, topic: &LogInspection) -> io::Result<()> {
             writeln!(out, "    the next valid record stands at position {at}")?;
         }
         if let Some((group, offset)) = &damage.group {
-            writeln!(out, "    group {} has acknowledged everything below offset {offset}", shown_name(group))?;
+            writeln!(out, "    group {} has acknowledged everything below offset {offset}", display_name(group))?;
         }
     }
     if let Some(tail) = &topic.tail {
@@ -224,7 +224,7 @@ fn notes(out: &mut impl Write, topic: &LogInspection) -> io::Result<()> {
     }
     let mut groups = Table::new(&["  group", "committed"]);
     for (group, committed) in &topic.groups {
-        groups.row([format!("  {}", shown_name(group)), committed.to_string()]);
+        groups.row([format!("  {}", display_name(group)), committed.to_string()]);
     }
     if !topic.groups.is_empty() {
         groups.print(out)?;

@@ -1,6 +1,6 @@
 //! Connects to the broker on behalf of whoever asks over HTTP.
 
-use super::answer::Refusal;
+use super::answer::HttpError;
 use super::caller::Caller;
 use crate::server::{Connector, connect_as_operator};
 use plimsoll_client::{AsyncClient, Client, Error, Features, Login, Options};
@@ -29,18 +29,18 @@ impl Access {
 
     /// A connection on which the caller's requests are sent. This is the only place that puts an identity on a connection. The
     /// broker decides what this caller may do.
-    pub(super) fn connect(&self, caller: &Caller) -> Result<Client, Refusal> {
+    pub(super) fn connect(&self, caller: &Caller) -> Result<Client, HttpError> {
         self.connect_with(caller, Features::All)
     }
 
     /// As [`Access::connect`], for a route that goes through the logs of a topic itself.
-    pub(super) fn connect_to_logs(&self, caller: &Caller) -> Result<Client, Refusal> {
+    pub(super) fn connect_to_logs(&self, caller: &Caller) -> Result<Client, HttpError> {
         self.connect_with(caller, Features::SingleLogs)
     }
 
-    fn connect_with(&self, caller: &Caller, features: Features) -> Result<Client, Refusal> {
+    fn connect_with(&self, caller: &Caller, features: Features) -> Result<Client, HttpError> {
         let (stream, options) = self.stream_for(caller, features)?;
-        Client::over(stream, BROKER, options).map_err(|error| Refusal::at_sign_in(&error))
+        Client::over(stream, BROKER, options).map_err(|error| HttpError::at_sign_in(&error))
     }
 
     pub(super) fn lacks_store(&self) -> bool {
@@ -51,14 +51,14 @@ impl Access {
         self.connector.longest_turn()
     }
 
-    pub(super) fn note_scrape(&self) {
-        self.connector.note_scrape();
+    pub(super) fn record_scrape(&self) {
+        self.connector.record_scrape();
     }
 
     /// As [`Access::connect`], for a client that does not block.
-    pub(super) async fn connect_async(&self, caller: &Caller, features: Features) -> Result<AsyncClient, Refusal> {
+    pub(super) async fn connect_async(&self, caller: &Caller, features: Features) -> Result<AsyncClient, HttpError> {
         let (stream, options) = self.stream_for(caller, features)?;
-        AsyncClient::over(stream, BROKER, options).await.map_err(|error| Refusal::at_sign_in(&error))
+        AsyncClient::over(stream, BROKER, options).await.map_err(|error| HttpError::at_sign_in(&error))
     }
 
     /// As [`Access::connect`], with the error of the client.

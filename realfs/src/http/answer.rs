@@ -29,12 +29,12 @@ pub(super) struct CompleteRequest {
 
 impl CompleteRequest {
     /// Fails if it is a POST without JSON. A script of another web site could send one without asking (see `guard.rs`).
-    pub(super) fn check_kind(&self) -> Result<(), Refusal> {
+    pub(super) fn check_kind(&self) -> Result<(), HttpError> {
         if self.method != Method::POST || self.is_json {
             return Ok(());
         }
-        let sentence = "the request must have the header Content-Type: application/json; with curl, use --json";
-        Err(Refusal::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, sentence))
+        let message = "the request must have the header Content-Type: application/json; with curl, use --json";
+        Err(HttpError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, message))
     }
 }
 
@@ -69,54 +69,54 @@ impl IntoResponse for Answer {
 
 /// Why a request is not carried out.
 #[derive(Clone, Debug)]
-pub(super) struct Refusal {
+pub(super) struct HttpError {
     pub(super) status: StatusCode,
     /// The code of the broker, or of the gateway.
     pub(super) code: String,
     pub(super) cause: Option<Cause>,
     /// The part of the request that is wrong, such as `messages[2].key`.
     pub(super) field: Option<String>,
-    pub(super) sentence: String,
+    pub(super) message: String,
 }
 
-impl Refusal {
-    pub(super) fn new(status: StatusCode, sentence: &str) -> Refusal {
-        Refusal { status, code: code_of(status).to_owned(), cause: None, field: None, sentence: sentence.to_owned() }
+impl HttpError {
+    pub(super) fn new(status: StatusCode, message: &str) -> HttpError {
+        HttpError { status, code: code_of(status).to_owned(), cause: None, field: None, message: message.to_owned() }
     }
 
     /// A field is wrong. An empty name stands for the whole body.
-    pub(super) fn invalid(field: &str, reason: &str) -> Refusal {
+    pub(super) fn invalid(field: &str, reason: &str) -> HttpError {
         match field {
-            "" => Refusal::new(StatusCode::BAD_REQUEST, &format!("the body is not understood: {reason}")),
-            _ => Refusal::new(StatusCode::BAD_REQUEST, reason).in_field(field),
+            "" => HttpError::new(StatusCode::BAD_REQUEST, &format!("the body is not understood: {reason}")),
+            _ => HttpError::new(StatusCode::BAD_REQUEST, reason).in_field(field),
         }
     }
 
     /// Names the field that has caused a 400. Other errors stay as they are.
-    pub(super) fn in_field(self, field: &str) -> Refusal {
+    pub(super) fn in_field(self, field: &str) -> HttpError {
         if self.status != StatusCode::BAD_REQUEST {
             return self;
         }
-        Refusal { field: Some(field.to_owned()), sentence: format!("{field}: {}", self.sentence), ..self }
+        HttpError { field: Some(field.to_owned()), message: format!("{field}: {}", self.message), ..self }
     }
 
     /// The reply of the broker was lost.
-    pub(super) fn unknown() -> Refusal {
-        Refusal::new(StatusCode::BAD_GATEWAY, "the connection to the broker was lost: it may have been done or not")
+    pub(super) fn unknown() -> HttpError {
+        HttpError::new(StatusCode::BAD_GATEWAY, "the connection to the broker was lost: it may have been done or not")
     }
 
     /// The broker does not know the user, or the password is wrong: the browser asks for them.
-    pub(super) fn at_sign_in(error: &Error) -> Refusal {
+    pub(super) fn at_sign_in(error: &Error) -> HttpError {
         match error.is(Code::Denied) {
-            true => Refusal { status: StatusCode::UNAUTHORIZED, ..Refusal::of(error) },
-            false => Refusal::of(error),
+            true => HttpError { status: StatusCode::UNAUTHORIZED, ..HttpError::of(error) },
+            false => HttpError::of(error),
         }
     }
 
-    pub(super) fn of(error: &Error) -> Refusal {
+    pub(super) fn of(error: &Error) -> HttpError {
         match error {
-            Error::Request(_) => Refusal::new(StatusCode::BAD_REQUEST, &error.to_string()),
-            Error::Broker(refused) => Refusal {
+            Error::Request(_) => HttpError::new(StatusCode::BAD_REQUEST, &error.to_string()),
+            Error::Broker(refused) => HttpError {
                 status: match refused.known_cause() {
                     Some(Cause::NotConfigured) => StatusCode::CONFLICT,
                     _ => status_of(refused.known()),
@@ -124,10 +124,10 @@ impl Refusal {
                 code: refused.code.as_str().to_owned(),
                 cause: refused.known_cause(),
                 field: None,
-                sentence: refused.sentence.clone(),
+                message: refused.sentence.clone(),
             },
-            error if error.is_indeterminate() => Refusal::unknown(),
-            error => Refusal::new(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+            error if error.is_indeterminate() => HttpError::unknown(),
+            error => HttpError::new(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
         }
     }
 }
@@ -153,7 +153,7 @@ pub(super) struct Problem<'a> {
 }
 
 /// The response keeps the refusal as an extension, for [`ask_to_sign_in`].
-impl IntoResponse for Refusal {
+impl IntoResponse for HttpError {
     fn into_response(self) -> Response {
         let problem = Problem {
             r#type: "about:blank",
@@ -161,7 +161,7 @@ impl IntoResponse for Refusal {
             status: self.status.as_u16(),
             code: &self.code,
             cause: self.cause.map(Cause::as_str),
-            detail: &self.sentence,
+            detail: &self.message,
             field: self.field.as_deref(),
         };
         let mut response = Answer { kind: PROBLEM, ..Answer::json(&problem) }.into_response();
@@ -173,9 +173,9 @@ impl IntoResponse for Refusal {
 
 /// Turns a 403 into a 401, for a caller who has not signed in and may be allowed after that.
 pub(super) fn ask_to_sign_in(mut response: Response) -> Response {
-    match response.extensions_mut().remove::<Refusal>() {
-        Some(refusal) if refusal.status == StatusCode::FORBIDDEN => {
-            Refusal { status: StatusCode::UNAUTHORIZED, ..refusal }.into_response()
+    match response.extensions_mut().remove::<HttpError>() {
+        Some(error) if error.status == StatusCode::FORBIDDEN => {
+            HttpError { status: StatusCode::UNAUTHORIZED, ..error }.into_response()
         }
         _ => response,
     }
@@ -214,9 +214,9 @@ fn status_of(code: Option<Code>) -> StatusCode {
     }
 }
 
-impl From<Error> for Refusal {
-    fn from(error: Error) -> Refusal {
-        Refusal::of(&error)
+impl From<Error> for HttpError {
+    fn from(error: Error) -> HttpError {
+        HttpError::of(&error)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Reads the JSON of a request. An error names the field that is wrong.
 
-use super::answer::Refusal;
+use super::answer::HttpError;
 use crate::text;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{self, DeserializeOwned, MapAccess, Visitor};
@@ -14,12 +14,12 @@ pub(super) const INTEGER_MAX: i64 = (1 << 53) - 1;
 const NOT_AN_INTEGER: &str = "must be a whole number, at most 2^53 - 1";
 
 /// Reads a body from its source text.
-pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
+pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, HttpError> {
     let body = text::decode(body).map_err(not_understood)?;
     let mut deserializer = serde_json::Deserializer::from_str(&body);
     let parsed = serde_path_to_error::deserialize(&mut deserializer).map_err(|error| {
         match body.trim_ascii_start().starts_with('{') {
-            true => refusal(&error),
+            true => refused(&error),
             false => not_understood("it must be one JSON object, {…}"),
         }
     })?;
@@ -28,9 +28,9 @@ pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
 }
 
 /// Reads a request in which every number is an integer.
-pub(super) fn with_integers<T: DeserializeOwned>(mut value: Value) -> Result<T, Refusal> {
-    make_integers(&mut value).map_err(|path| Refusal::invalid(path.trim_start_matches('.'), NOT_AN_INTEGER))?;
-    serde_path_to_error::deserialize(value).map_err(|error| refusal(&error))
+pub(super) fn with_integers<T: DeserializeOwned>(mut value: Value) -> Result<T, HttpError> {
+    make_integers(&mut value).map_err(|path| HttpError::invalid(path.trim_start_matches('.'), NOT_AN_INTEGER))?;
+    serde_path_to_error::deserialize(value).map_err(|error| refused(&error))
 }
 
 /// Reads one field as [`with_integers`] does.
@@ -87,17 +87,17 @@ fn make_integers(value: &mut Value) -> Result<(), String> {
     Ok(())
 }
 
-fn refusal(error: &serde_path_to_error::Error<serde_json::Error>) -> Refusal {
+fn refused(error: &serde_path_to_error::Error<serde_json::Error>) -> HttpError {
     let reason = error.inner().to_string().replace("expected u64", "expected a whole number, 0 or more");
     // For these two the path ends at the object, and only the text has the name.
     let name = ["missing field `", "duplicate field `"].iter().find_map(|start| reason.strip_prefix(start));
     let path = format!("{}.{}", error.path(), name.and_then(|name| name.split('`').next()).unwrap_or_default());
     // The root is written as a dot, and a key that could not be read as a question mark.
-    Refusal::invalid(path.trim_matches(['.', '?']), &reason)
+    HttpError::invalid(path.trim_matches(['.', '?']), &reason)
 }
 
-fn not_understood(reason: impl fmt::Display) -> Refusal {
-    Refusal::invalid("", &reason.to_string())
+fn not_understood(reason: impl fmt::Display) -> HttpError {
+    HttpError::invalid("", &reason.to_string())
 }
 
 #[cfg(test)]

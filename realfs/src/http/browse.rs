@@ -3,7 +3,7 @@
 //! One request reads for a limited time, and returns a cursor with an offset for each log. So the page can show how far
 //! a search is, and can stop it.
 
-use super::answer::{CompleteRequest, Refusal};
+use super::answer::{CompleteRequest, HttpError};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::search::Filter;
 use super::{Gateway, body};
@@ -46,9 +46,9 @@ struct Search {
 }
 
 /// `/api/browse`. `next` is null after the last message, and `left` counts the offsets that were not looked at yet.
-pub(super) fn list(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let search: Search = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
+pub(super) fn list(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let search: Search = body::parse(&request.body)?;
+    let mut client = gateway.access.connect_to_logs(&request.caller)?;
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
     let mut partitions = client.partitions(&search.topic)?;
     partitions.retain(|partition| search.covers(partition));
@@ -220,7 +220,7 @@ impl LogReader<'_> {
 
 /// The row for a message that can't be read, or without an offset for a whole log.
 fn damaged(offset: Option<u64>, error: &Error) -> Value {
-    json!({ "offset": offset, "time_ms": null, "headers": [], "damage": Refusal::of(error).sentence })
+    json!({ "offset": offset, "time_ms": null, "headers": [], "damage": HttpError::of(error).message })
 }
 
 fn located(mut row: Value, partition: &Partition) -> Value {

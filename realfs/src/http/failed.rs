@@ -3,7 +3,7 @@
 //! One request works for a limited time, and says in `next` where the next one continues. Null: there are no more. Offsets are
 //! those of the topic of dead letters.
 
-use super::answer::{Done, Refusal};
+use super::answer::{Done, HttpError};
 use super::api::{Actions, PooledConnection, Settlement};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
@@ -42,7 +42,7 @@ struct Chosen {
 
 impl Chosen {
     /// Only a connection that knows partitions may name a topic that has several.
-    async fn client(&self, actions: Actions<'_>) -> Result<PooledConnection, Refusal> {
+    async fn client(&self, actions: Actions<'_>) -> Result<PooledConnection, HttpError> {
         if self.own_log { actions.client().await } else { actions.log_client().await }
     }
 
@@ -56,9 +56,9 @@ impl Chosen {
         Failed { queue: self.queue.as_deref(), key: self.key.as_deref().map(str::as_bytes), text: None }
     }
 
-    fn filter(&self) -> Result<Filter<'_>, Refusal> {
+    fn filter(&self) -> Result<Filter<'_>, HttpError> {
         if self.text.as_deref() == Some("") {
-            return Err(Refusal::invalid("text", "is empty, and every letter has the empty text"));
+            return Err(HttpError::invalid("text", "is empty, and every letter has the empty text"));
         }
         Ok(Filter::new(None, self.text.as_deref(), self.ignore_case))
     }
@@ -72,7 +72,7 @@ impl Chosen {
     }
 
     /// Goes through some letters at a time. Without a settlement it only counts them.
-    async fn walk(&self, actions: Actions<'_>, settlement: Option<Settlement>) -> Result<Walked, Refusal> {
+    async fn walk(&self, actions: Actions<'_>, settlement: Option<Settlement>) -> Result<Walked, HttpError> {
         // An empty range sends no request, but a wrong password must be refused.
         self.client(actions).await?;
         let (begun, mut count, mut from) = (Instant::now(), 0, self.from);
@@ -95,7 +95,7 @@ impl Chosen {
     }
 
     /// The offsets of some chosen letters, and that of the last letter that was read.
-    async fn next_offsets(&self, actions: Actions<'_>, from: u64) -> Result<(Vec<u64>, Option<u64>), Refusal> {
+    async fn next_offsets(&self, actions: Actions<'_>, from: u64) -> Result<(Vec<u64>, Option<u64>), HttpError> {
         let (mut client, filter) = (self.client(actions).await?, self.filter()?);
         let batch = self.read(&mut client, from, AT_ONCE).await?;
         let chosen = self.letters(&batch).filter(|letter| filter.matches_letter(letter)).map(|letter| letter.offset);
@@ -111,7 +111,7 @@ struct Walked {
 }
 
 /// `/api/failed`.
-pub(super) async fn list(call: PageCall) -> Result<Value, Refusal> {
+pub(super) async fn list(call: PageCall) -> Result<Value, HttpError> {
     let chosen: Chosen = call.body()?;
     let (max, filter) = (chosen.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX), chosen.filter()?);
     let mut client = chosen.client(call.actions()).await?;
@@ -128,8 +128,8 @@ pub(super) async fn list(call: PageCall) -> Result<Value, Refusal> {
     Ok(json!({ "messages": letters, "next": next }))
 }
 
-/// `/api/count-failed`. `end` is the offset behind the last one that was counted.
-pub(super) async fn count(call: PageCall) -> Result<Value, Refusal> {
+/// `/api/count-failed`. `end` is the offset after the last one that was counted.
+pub(super) async fn count(call: PageCall) -> Result<Value, HttpError> {
     let chosen: Chosen = call.body()?;
     let Walked { count, end, next } = chosen.walk(call.actions(), None).await?;
     Ok(json!({ "count": count, "end": end, "next": next }))
@@ -145,7 +145,7 @@ struct FailedJob {
 }
 
 /// `/api/retry-job` and `/api/discard-job`: for the page of one job, which knows its position and not its letter.
-pub(super) async fn settle_job(call: PageCall, settlement: Settlement) -> Result<Done, Refusal> {
+pub(super) async fn settle_job(call: PageCall, settlement: Settlement) -> Result<Done, HttpError> {
     let FailedJob { topic, queue, partition, offset } = call.body()?;
     let (mut client, only) = (call.actions().client().await?, [Position::new(partition, offset)]);
     let count = settlement.apply(&mut client, &topic, &Failed::of(&queue), Some(&only)).await?;
@@ -155,10 +155,10 @@ pub(super) async fn settle_job(call: PageCall, settlement: Settlement) -> Result
 }
 
 /// `/api/retry-failed` and `/api/discard-failed`.
-pub(super) async fn settle(call: PageCall, settlement: Settlement) -> Result<Done, Refusal> {
+pub(super) async fn settle(call: PageCall, settlement: Settlement) -> Result<Done, HttpError> {
     let chosen: Chosen = call.body()?;
     if chosen.end.is_none() {
-        return Err(Refusal::invalid("end", "is missing; /api/count-failed tells it"));
+        return Err(HttpError::invalid("end", "is missing; /api/count-failed tells it"));
     }
     let Walked { count: done, next, .. } = chosen.walk(call.actions(), Some(settlement)).await?;
     let mut told = vec![("topic", FieldValue::Text(chosen.topic))];

@@ -9,7 +9,7 @@
 //!
 //! Monitoring may use any name: `/metrics`, `/healthz` and `/readyz` hold no messages and change nothing.
 
-use super::answer::Refusal;
+use super::answer::HttpError;
 use super::{Allowed, cors, tls};
 use hyper::header::{self, HeaderName};
 use hyper::http::request::Parts;
@@ -21,8 +21,12 @@ use std::net::IpAddr;
 const FOR_MONITORING: [&str; 3] = ["/metrics", "/healthz", "/readyz"];
 
 /// Refuses a request that may come from a script of another site. `certificate`: the broker's, with HTTPS.
-pub(super) fn check(head: &Parts, allowed: &Allowed, certificate: Option<&CertificateDer<'_>>) -> Result<(), Refusal> {
-    let forbidden = |sentence: &str| Err(Refusal::new(StatusCode::FORBIDDEN, sentence));
+pub(super) fn check(
+    head: &Parts,
+    allowed: &Allowed,
+    certificate: Option<&CertificateDer<'_>>,
+) -> Result<(), HttpError> {
+    let forbidden = |message: &str| Err(HttpError::new(StatusCode::FORBIDDEN, message));
     let text = |name: HeaderName| head.headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     if head.method == Method::GET && FOR_MONITORING.contains(&head.uri.path()) {
         return Ok(());
@@ -52,7 +56,7 @@ pub(super) fn is_json(head: &Parts) -> bool {
     kind.split(';').next().is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json"))
 }
 
-/// Whether no other site can have this `host`, which may have a port behind it.
+/// Whether no other site can have this `host`, which may have a port after it.
 fn is_own(host: &str, allowed: &Allowed, certificate: Option<&CertificateDer<'_>>) -> bool {
     let host = match host.rsplit_once(':') {
         Some((host, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => host,

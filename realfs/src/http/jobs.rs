@@ -1,6 +1,6 @@
 //! The jobs of a work queue that are ready, blocked, scheduled, running, retrying or done, each with its message.
 
-use super::answer::{CompleteRequest, Done, Refusal};
+use super::answer::{CompleteRequest, Done, HttpError};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
 use super::search::Filter;
@@ -48,10 +48,10 @@ struct Search {
 /// An offset, and what the queue knows about it.
 type Job = (u64, Value);
 
-/// `/api/jobs`. As in `messages.rs`, one request searches for a limited time. `next` is null behind the last job.
-pub(super) fn list(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let search: Search = body::parse(&asked.body)?;
-    let (mut client, begun) = (gateway.access.connect_to_logs(&asked.caller)?, Instant::now());
+/// `/api/jobs`. As in `messages.rs`, one request searches for a limited time. `next` is null after the last job.
+pub(super) fn list(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let search: Search = body::parse(&request.body)?;
+    let (mut client, begun) = (gateway.access.connect_to_logs(&request.caller)?, Instant::now());
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
     let is_search = search.key.is_some() || search.text.is_some();
     let filter = Filter::new(search.key.as_deref(), search.text.as_deref(), search.ignore_case);
@@ -176,14 +176,14 @@ struct DoneSearch {
 }
 
 /// `/api/done`: the latest jobs of all partitions that were confirmed, the newest first. `next` is as in [`list`].
-pub(super) fn done(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let DoneSearch { topic, queue, from, key, text, ignore_case, max } = body::parse(&asked.body)?;
-    let (mut client, begun) = (gateway.access.connect(&asked.caller)?, Instant::now());
+pub(super) fn done(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let DoneSearch { topic, queue, from, key, text, ignore_case, max } = body::parse(&request.body)?;
+    let (mut client, begun) = (gateway.access.connect(&request.caller)?, Instant::now());
     let max = max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
     let (filter, is_search) =
         (Filter::new(key.as_deref(), text.as_deref(), ignore_case), key.is_some() || text.is_some());
-    let wanted = if is_search { AT_ONCE } else { from.saturating_add(max + 1).min(AT_ONCE) };
-    let (jobs, logs) = (client.done(&topic, &queue, wanted as u64)?, client.partitions(&topic)?);
+    let requested = if is_search { AT_ONCE } else { from.saturating_add(max + 1).min(AT_ONCE) };
+    let (jobs, logs) = (client.done(&topic, &queue, requested as u64)?, client.partitions(&topic)?);
     let (mut found, mut next, mut may_read) = (Vec::new(), None, true);
     for (index, job) in jobs.into_iter().enumerate().skip(from) {
         if found.len() == max || (index > from && begun.elapsed() > SEARCHING) {
@@ -219,13 +219,13 @@ struct JobName {
 }
 
 /// `/api/job`: what has become of one job.
-pub(super) fn steps(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let JobName { topic, position, id } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
+pub(super) fn steps(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let JobName { topic, position, id } = body::parse(&request.body)?;
+    let mut client = gateway.access.connect_to_logs(&request.caller)?;
     let steps = match (position.map(|text| text.parse()), id) {
         (Some(Ok(position)), None) => client.job(&topic, plimsoll_client::JobName::Position(position))?,
         (None, Some(id)) => client.job(&topic, plimsoll_client::JobName::Id(&id))?,
-        _ => return Err(Refusal::invalid("position", "write a position such as 0:17, or give an id")),
+        _ => return Err(HttpError::invalid("position", "write a position such as 0:17, or give an id")),
     };
     Ok(json!({ "steps": steps.iter().map(job_steps::object).collect::<Value>() }))
 }
@@ -241,21 +241,21 @@ struct SearchPart {
 }
 
 /// `/api/search-jobs`: one request of the broker's search, so that the page can show progress and can stop.
-pub(super) fn search(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let SearchPart { topic, name, partition, from } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
-    let wanted = JobSearch::new().id(&name).key(name.as_bytes());
+pub(super) fn search(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let SearchPart { topic, name, partition, from } = body::parse(&request.body)?;
+    let mut client = gateway.access.connect_to_logs(&request.caller)?;
+    let requested = JobSearch::new().id(&name).key(name.as_bytes());
     let Searched { found, retries, next, left } =
-        client.search_jobs_from(&topic, Position::new(partition, from), &wanted)?;
+        client.search_jobs_from(&topic, Position::new(partition, from), &requested)?;
     // The page knows only the partitions that are served and measured, and must not skip the others.
     let partitions = client.partitions(&topic)?.len();
     Ok(json!({ "found": found, "retries": retries, "next": next, "left": left, "partitions": partitions }))
 }
 
 /// Lets jobs run now that wait for a time.
-pub(super) fn promote(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
-    let ChosenJobs { topic, queue, offsets } = body::parse(&asked.body)?;
-    let (mut client, mut promoted) = (gateway.access.connect_to_logs(&asked.caller)?, 0);
+pub(super) fn promote(gateway: &Gateway, request: &CompleteRequest) -> Result<Done, HttpError> {
+    let ChosenJobs { topic, queue, offsets } = body::parse(&request.body)?;
+    let (mut client, mut promoted) = (gateway.access.connect_to_logs(&request.caller)?, 0);
     let mut not_replicated = Ok(());
     for offset in offsets {
         match client.promote(&topic, &queue, Position::bare(offset)) {
@@ -282,7 +282,7 @@ struct ChosenJobs {
 }
 
 /// Takes jobs that no consumer has out of a work queue.
-pub(super) async fn cancel(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn cancel(call: PageCall) -> Result<Done, HttpError> {
     let ChosenJobs { topic, queue, offsets } = call.body()?;
     let jobs = Vec::from_iter(offsets.into_iter().map(Position::bare));
     let cancelled = call.actions().log_client().await?.cancel(&topic, &queue, &jobs).await?;

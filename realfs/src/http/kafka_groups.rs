@@ -1,6 +1,6 @@
 //! Shows, resets and deletes a group of Kafka's clients for the page. Names are without the prefix `kafka:`.
 
-use super::answer::{CompleteRequest, Done, Refusal};
+use super::answer::{CompleteRequest, Done, HttpError};
 use super::{Gateway, body, operations};
 use plimsoll_client::Position;
 use plimsoll_core::effect::FieldValue;
@@ -14,9 +14,9 @@ struct Named {
 }
 
 /// `/api/kafka-group`.
-pub(super) fn describe(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let Named { group } = body::parse(&asked.body)?;
-    let group = gateway.access.connect_to_logs(&asked.caller)?.kafka_group(&group)?;
+pub(super) fn describe(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let Named { group } = body::parse(&request.body)?;
+    let group = gateway.access.connect_to_logs(&request.caller)?.kafka_group(&group)?;
     let (mut members, mut offsets) = (Vec::new(), Vec::new());
     for member in &group.members {
         let assigned: Vec<_> = member.assigned.iter().map(|one| (&one.topic, one.partition)).collect();
@@ -45,9 +45,9 @@ struct Reset {
 }
 
 /// `/api/reset-kafka-group`.
-pub(super) fn reset(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
-    let Reset { topic, group, to } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
+pub(super) fn reset(gateway: &Gateway, request: &CompleteRequest) -> Result<Done, HttpError> {
+    let Reset { topic, group, to } = body::parse(&request.body)?;
+    let mut client = gateway.access.connect_to_logs(&request.caller)?;
     let commits = match to.parse::<Position>() {
         Ok(position) => client.reset_kafka_group_to(&topic, &group, &[position])?,
         Err(_) => client.reset_kafka_group(&topic, &group, operations::place(&to)?)?,
@@ -57,8 +57,8 @@ pub(super) fn reset(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, 
 }
 
 /// `/api/delete-kafka-group`.
-pub(super) fn delete(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
-    let Named { group } = body::parse(&asked.body)?;
-    gateway.access.connect_to_logs(&asked.caller)?.delete_kafka_group(&group)?;
+pub(super) fn delete(gateway: &Gateway, request: &CompleteRequest) -> Result<Done, HttpError> {
+    let Named { group } = body::parse(&request.body)?;
+    gateway.access.connect_to_logs(&request.caller)?.delete_kafka_group(&group)?;
     Ok(Done { answer: json!({ "deleted": group }), told: vec![("group", FieldValue::Text(group))] })
 }

@@ -1,6 +1,6 @@
 //! Aborts one of Kafka's transactions for the page.
 
-use super::answer::{Done, Refusal};
+use super::answer::{Done, HttpError};
 use super::page_call::PageCall;
 use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
@@ -14,7 +14,7 @@ struct Abort {
 }
 
 /// `/api/abort-kafka-transaction`.
-pub(super) async fn abort(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn abort(call: PageCall) -> Result<Done, HttpError> {
     let Abort { id, serial } = call.body()?;
     let aborted = call.actions().abort_kafka_transaction(&id, Some(serial)).await?;
     let told = vec![("id", FieldValue::Text(id)), ("aborted", FieldValue::Number(aborted.into()))];

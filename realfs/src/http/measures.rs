@@ -145,11 +145,11 @@ impl Measures {
             *kept = Some(client);
             Ok(all)
         };
-        let asked = match ask(usual) {
+        let request = match ask(usual) {
             Err(error) if error.is(Code::TooManyConnections) => ask(self.access.open_in_reserve(caller)),
-            asked => asked,
+            request => request,
         };
-        let (mut all, trouble) = match asked {
+        let (mut all, trouble) = match request {
             Ok(all) => (all, None),
             Err(error) => (Vec::new(), Some(error)),
         };

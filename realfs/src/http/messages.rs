@@ -3,7 +3,7 @@
 //! One request reads a limited part of the log, and says where the next one continues. So the page can show how far it is,
 //! and can stop.
 
-use super::answer::{CompleteRequest, Refusal};
+use super::answer::{CompleteRequest, HttpError};
 use super::search::Filter;
 use super::{Gateway, body};
 use crate::single_log;
@@ -43,11 +43,11 @@ struct Search {
 }
 
 /// `/api/messages`.
-pub(super) fn search(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let search: Search = body::parse(&asked.body)?;
+pub(super) fn search(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let search: Search = body::parse(&request.body)?;
     let topic = search.topic.as_str();
     let begun = Instant::now();
-    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
+    let mut client = gateway.access.connect_to_logs(&request.caller)?;
     let status = client.status(topic)?;
     let from = match search.time_ms {
         Some(time_ms) => single_log::find_time(&mut client, topic, time_ms)?,

@@ -82,7 +82,7 @@ struct Gateway {
     pool: api::Pool,
     /// Limits the requests of the page that run as tasks.
     page_turns: Semaphore,
-    room: api::Room,
+    memory: api::AnswerMemory,
     followers: api::Followers,
 }
 
@@ -125,9 +125,9 @@ pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Conn
     let history = History::start(access.clone(), data.clone())?;
     let measures = Measures::new(access.clone(), data);
     let (pool, followers) = (api::Pool::new(connections_max), api::Followers::new(connections_max));
-    let room = api::Room::default();
+    let memory = api::AnswerMemory::default();
     let page_turns = Semaphore::new(server::ANSWERS_MAX);
-    let router = routes::router(Gateway { access, measures, history, log, pool, page_turns, room, followers });
+    let router = routes::router(Gateway { access, measures, history, log, pool, page_turns, memory, followers });
     let site = Site { router, allowed, connections_max, log: Some(log), tls };
     server::start(listener, site, std::future::pending::<()>()).map(drop)
 }

@@ -2,7 +2,7 @@
 //!
 //! `pending`, `letters`, `redrive` and `discard` are there for programs. The page uses `jobs.rs` and `failed.rs` instead.
 
-use super::answer::{CompleteRequest, Done, Refusal};
+use super::answer::{CompleteRequest, Done, HttpError};
 use super::page_call::PageCall;
 use super::{Gateway, body, jobs};
 use crate::letters::{self, Letter, LetterFilter, Tally};
@@ -31,9 +31,9 @@ struct InQueue {
 }
 
 /// Who has the messages of a work queue, for how long, and how often they were delivered.
-pub(super) fn pending(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let InQueue { topic, queue, from } = body::parse(&asked.body)?;
-    let pending = gateway.access.connect_to_logs(&asked.caller)?.pending(&topic, &queue, from, LISTED_MAX as u64)?;
+pub(super) fn pending(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let InQueue { topic, queue, from } = body::parse(&request.body)?;
+    let pending = gateway.access.connect_to_logs(&request.caller)?.pending(&topic, &queue, from, LISTED_MAX as u64)?;
     Ok(json!({ "pending": pending.iter().map(jobs::shown).collect::<Vec<_>>() }))
 }
 
@@ -52,7 +52,7 @@ struct ToPublish {
 }
 
 /// Publishes a test message.
-pub(super) async fn publish(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn publish(call: PageCall) -> Result<Done, HttpError> {
     let ToPublish { topic, value, key, headers, tombstone } = call.body()?;
     let headers: Vec<_> = headers.into_iter().map(|(name, value)| (name.into_bytes(), value.into_bytes())).collect();
     let key = key.as_ref().map(String::as_bytes);
@@ -61,8 +61,8 @@ pub(super) async fn publish(call: PageCall) -> Result<Done, Refusal> {
     call.actions().sign_in().await?;
     let mut request = Vec::new();
     encode_publish(&mut request, &topic, Level::Default, &Publication { nulls: &nulls, ..message })?;
-    let refusal = |error: &Error| if error.is(Code::Halted) { Refusal::unknown() } else { Refusal::of(error) };
-    let stored = call.actions().publish(Level::Default, request, refusal).await?;
+    let refused = |error: &Error| if error.is(Code::Halted) { HttpError::unknown() } else { HttpError::of(error) };
+    let stored = call.actions().publish(Level::Default, request, refused).await?;
     let (partition, offset) = (stored.position.partition, stored.position.offset);
     Ok(Done {
         answer: json!({ "partition": partition, "offset": offset, "level": stored.level.as_str() }),
@@ -82,7 +82,7 @@ struct ToFind {
 }
 
 /// For each log of a topic, the offset of the first message that was accepted at this time or later.
-pub(super) async fn find_time(call: PageCall) -> Result<Value, Refusal> {
+pub(super) async fn find_time(call: PageCall) -> Result<Value, HttpError> {
     let ToFind { topic, time_ms } = call.body()?;
     let found = call.actions().find_time(&topic, time_ms).await?;
     let offsets: Vec<_> = found.into_iter().map(|(log, offset)| (log.name, offset)).collect();
@@ -97,8 +97,8 @@ pub(super) fn place(to: &str) -> Result<SeekTo, Error> {
         (_, Some(time)) => time.parse().ok().map(SeekTo::TimeMs),
         (offset, None) => offset.parse().ok().map(Position::bare).map(SeekTo::Position),
     };
-    let sentence = || format!("{to:?} is not start, end, an offset, or time= and milliseconds since 1970");
-    place.ok_or_else(|| Error::Request(sentence()))
+    let message = || format!("{to:?} is not start, end, an offset, or time= and milliseconds since 1970");
+    place.ok_or_else(|| Error::Request(message()))
 }
 
 #[derive(Deserialize)]
@@ -111,7 +111,7 @@ struct ToSeek {
 }
 
 /// Adds a work queue to the partitions that lack it.
-pub(super) async fn extend_queue(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn extend_queue(call: PageCall) -> Result<Done, HttpError> {
     let ToSeek { topic, group, to } = call.body()?;
     call.actions().sign_in().await?;
     let partitions = call.actions().extend_queue(&topic, &group, place(&to)?).await?;
@@ -122,7 +122,7 @@ pub(super) async fn extend_queue(call: PageCall) -> Result<Done, Refusal> {
 }
 
 /// Moves a group, in one partition or in all. `committed` is its offset in the first.
-pub(super) async fn seek(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn seek(call: PageCall) -> Result<Done, HttpError> {
     let ToSeek { topic, group, to } = call.body()?;
     call.actions().sign_in().await?;
     let positions = call.actions().client().await?.seek(&topic, &group, place(&to)?).await?;
@@ -142,9 +142,9 @@ struct ToSteal {
 }
 
 /// Takes messages from consumers that hang.
-pub(super) fn steal(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
-    let ToSteal { topic, queue, offsets } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect_to_logs(&asked.caller)?;
+pub(super) fn steal(gateway: &Gateway, request: &CompleteRequest) -> Result<Done, HttpError> {
+    let ToSteal { topic, queue, offsets } = body::parse(&request.body)?;
+    let mut client = gateway.access.connect_to_logs(&request.caller)?;
     let mut taken = 0;
     for offset in offsets {
         match client.steal(&topic, &queue, Position::bare(offset)) {
@@ -168,14 +168,14 @@ struct InGroup {
 }
 
 /// Deletes a group or a work queue in all partitions.
-pub(super) async fn delete_group(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn delete_group(call: PageCall) -> Result<Done, HttpError> {
     let InGroup { topic, group } = call.body()?;
     call.actions().client().await?.delete_group(&topic, &group).await?;
     Ok(Done { answer: json!({ "deleted": group }), told: vec![("topic", text(topic)), ("group", text(group))] })
 }
 
 /// Stops the delivery to a group or a work queue, or lets it go on.
-pub(super) async fn pause(call: PageCall, pauses: bool) -> Result<Done, Refusal> {
+pub(super) async fn pause(call: PageCall, pauses: bool) -> Result<Done, HttpError> {
     let InGroup { topic, group } = call.body()?;
     call.actions().set_paused(&topic, &group, pauses).await?;
     Ok(Done { answer: json!({ "paused": pauses }), told: vec![("topic", text(topic)), ("group", text(group))] })
@@ -193,15 +193,15 @@ struct Letters {
 }
 
 impl Letters {
-    fn wanted(&self) -> LetterFilter {
+    fn requested(&self) -> LetterFilter {
         let Letters { queue, key, text, .. } = self;
         LetterFilter { group: queue.clone(), key: key.clone(), text: text.clone(), max: Some(LETTERS_MAX) }
     }
 }
 
 /// Counts dead letters, and lists the first ones.
-pub(super) fn letters(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let letters: Letters = body::parse(&asked.body)?;
+pub(super) fn letters(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let letters: Letters = body::parse(&request.body)?;
     let mut shown = Vec::new();
     let mut tally = Tally::default();
     let tell = |letter: &Letter| {
@@ -218,28 +218,36 @@ pub(super) fn letters(gateway: &Gateway, asked: &CompleteRequest) -> Result<Valu
         }
         Ok::<_, Error>(())
     };
-    letters::list(&mut gateway.access.connect(&asked.caller)?, &letters.topic, &letters.wanted(), &mut tally, tell)?;
+    letters::list(
+        &mut gateway.access.connect(&request.caller)?,
+        &letters.topic,
+        &letters.requested(),
+        &mut tally,
+        tell,
+    )?;
     Ok(json!({ "count": tally.done, "others": tally.passed_over, "letters": shown, "more": tally.done == LETTERS_MAX }))
 }
 
 /// Publishes dead letters to their topic again.
-pub(super) fn redrive(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
-    settle(gateway, asked, |client, topic, wanted, tally| letters::redrive(client, topic, wanted, tally, |_, _| Ok(())))
+pub(super) fn redrive(gateway: &Gateway, request: &CompleteRequest) -> Result<Done, HttpError> {
+    settle(gateway, request, |client, topic, requested, tally| {
+        letters::redrive(client, topic, requested, tally, |_, _| Ok(()))
+    })
 }
 
 /// Marks dead letters as done without publishing them.
-pub(super) fn discard(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
-    settle(gateway, asked, letters::discard)
+pub(super) fn discard(gateway: &Gateway, request: &CompleteRequest) -> Result<Done, HttpError> {
+    settle(gateway, request, letters::discard)
 }
 
 fn settle(
     gateway: &Gateway,
-    asked: &CompleteRequest,
+    request: &CompleteRequest,
     action: fn(&mut Client, &str, &LetterFilter, &mut Tally) -> Result<(), Error>,
-) -> Result<Done, Refusal> {
-    let letters: Letters = body::parse(&asked.body)?;
+) -> Result<Done, HttpError> {
+    let letters: Letters = body::parse(&request.body)?;
     let mut tally = Tally::default();
-    action(&mut gateway.access.connect(&asked.caller)?, &letters.topic, &letters.wanted(), &mut tally)?;
+    action(&mut gateway.access.connect(&request.caller)?, &letters.topic, &letters.requested(), &mut tally)?;
     Ok(Done {
         answer: json!({
             "done": tally.done,

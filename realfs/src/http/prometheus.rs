@@ -10,7 +10,7 @@ use std::fmt::Write;
 /// The content type.
 pub(super) const KIND: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// Writes all values, those of one metric behind each other.
+/// Writes all values, those of one metric after each other.
 pub(super) fn write(all: &[Measured]) -> String {
     let mut of_scope: BTreeMap<&str, Vec<&Measured>> = BTreeMap::new();
     for measured in all {

@@ -1,6 +1,6 @@
 //! What the page of a work queue shows beside its jobs: its settings and its workers.
 
-use super::answer::{CompleteRequest, Refusal};
+use super::answer::{CompleteRequest, HttpError};
 use super::{Gateway, body};
 use crate::queue_settings::with_defaults;
 use plimsoll_client::{Client, Code, Error};
@@ -17,9 +17,9 @@ struct QueueName {
 }
 
 /// `/api/queue`: its settings, each under the name of its flag.
-pub(super) fn settings(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let QueueName { topic, queue } = body::parse(&asked.body)?;
-    let held = with_defaults(gateway.access.connect_to_logs(&asked.caller)?.configure(&topic, &queue, &[])?);
+pub(super) fn settings(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let QueueName { topic, queue } = body::parse(&request.body)?;
+    let held = with_defaults(gateway.access.connect_to_logs(&request.caller)?.configure(&topic, &queue, &[])?);
     let shown = |row: &QueueDefinition| {
         let value = held.iter().find(|(name, _)| name == row.name).map_or("0", |(_, value)| value);
         json!({ "name": row.flag, "value": value, "is_time": row.name.ends_with("-ms"), "help": row.help })
@@ -37,9 +37,9 @@ struct Worker {
 }
 
 /// `/api/workers`: each with its jobs in all partitions, and the members of its share group.
-pub(super) fn workers(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let QueueName { topic, queue } = body::parse(&asked.body)?;
-    let mut client = gateway.access.connect(&asked.caller)?;
+pub(super) fn workers(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let QueueName { topic, queue } = body::parse(&request.body)?;
+    let mut client = gateway.access.connect(&request.caller)?;
     let mut by_name = BTreeMap::<String, Worker>::new();
     for slot in client.workers(&topic, &queue)? {
         let worker = by_name.entry(slot.name).or_default();

@@ -1,6 +1,6 @@
 //! The router of a broker: the page, its buttons and monitoring, joined with the API.
 
-use super::answer::{Answer, CompleteRequest, Done, Refusal};
+use super::answer::{Answer, CompleteRequest, Done, HttpError};
 use super::api::Settlement;
 use super::measures::{Detail, Measurement};
 use super::page_call::PageCall;
@@ -114,9 +114,9 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .with_state(Arc::new(gateway))
 }
 
-type Handler<T> = fn(&Gateway, &CompleteRequest) -> Result<T, Refusal>;
+type Handler<T> = fn(&Gateway, &CompleteRequest) -> Result<T, HttpError>;
 /// Boxed, so that the code of the router is compiled once for all such routes.
-type Answering = Pin<Box<dyn Future<Output = Result<Value, Refusal>> + Send>>;
+type Answering = Pin<Box<dyn Future<Output = Result<Value, HttpError>> + Send>>;
 type Route = MethodRouter<Arc<Gateway>>;
 
 /// GET or HEAD: shows something.
@@ -126,32 +126,32 @@ fn shows(look: Handler<Answer>) -> Route {
 
 /// POST: answers a question of the page. It changes nothing.
 fn answers(ask: Handler<Value>) -> Route {
-    blocking(MethodFilter::POST, move |gateway, asked| {
-        asked.check_kind()?;
-        Ok(Answer::json(&ask(gateway, asked)?))
+    blocking(MethodFilter::POST, move |gateway, request| {
+        request.check_kind()?;
+        Ok(Answer::json(&ask(gateway, request)?))
     })
 }
 
 /// POST: changes something. It is in the log with who asked.
 fn changes(operate: Handler<Done>) -> Route {
-    blocking(MethodFilter::POST, move |gateway, asked| {
-        let done = asked.check_kind().and_then(|()| operate(gateway, asked));
-        log(gateway, asked, &done);
+    blocking(MethodFilter::POST, move |gateway, request| {
+        let done = request.check_kind().and_then(|()| operate(gateway, request));
+        log(gateway, request, &done);
         Ok(Answer::json(&done?.answer))
     })
 }
 
 /// As [`answers`], with the actions of the API.
-fn api_answers<F: Future<Output = Result<Value, Refusal>> + Send + 'static>(ask: fn(PageCall) -> F) -> Route {
-    in_task(Arc::new(move |gateway, asked| Box::pin(async move { ask(PageCall::new(gateway, asked)?).await })))
+fn api_answers<F: Future<Output = Result<Value, HttpError>> + Send + 'static>(ask: fn(PageCall) -> F) -> Route {
+    in_task(Arc::new(move |gateway, request| Box::pin(async move { ask(PageCall::new(gateway, request)?).await })))
 }
 
 /// As [`changes`], with the actions of the API.
-fn api_changes<F: Future<Output = Result<Done, Refusal>> + Send + 'static>(operate: fn(PageCall) -> F) -> Route {
-    in_task(Arc::new(move |gateway, asked| {
+fn api_changes<F: Future<Output = Result<Done, HttpError>> + Send + 'static>(operate: fn(PageCall) -> F) -> Route {
+    in_task(Arc::new(move |gateway, request| {
         Box::pin(async move {
-            let done = async { operate(PageCall::new(gateway.clone(), asked.clone())?).await }.await;
-            log(&gateway, &asked, &done);
+            let done = async { operate(PageCall::new(gateway.clone(), request.clone())?).await }.await;
+            log(&gateway, &request, &done);
             Ok(done?.answer)
         })
     }))
@@ -159,63 +159,63 @@ fn api_changes<F: Future<Output = Result<Done, Refusal>> + Send + 'static>(opera
 
 /// Runs a handler in a task of its own, so that a change is finished and logged even if the browser has left.
 fn in_task(handler: Arc<dyn Fn(Arc<Gateway>, CompleteRequest) -> Answering + Send + Sync>) -> Route {
-    any(wrong_method).post(move |State(gateway): State<Arc<Gateway>>, Extension(asked)| async move {
+    any(wrong_method).post(move |State(gateway): State<Arc<Gateway>>, Extension(request)| async move {
         let task = tokio::spawn(async move {
             let _turn = gateway.page_turns.acquire().await;
-            Ok(Answer::json(&handler(gateway.clone(), asked).await?))
+            Ok(Answer::json(&handler(gateway.clone(), request).await?))
         });
         task.await.unwrap_or_else(|_| Err(gateway_failed()))
     })
 }
 
-fn gateway_failed() -> Refusal {
-    Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the gateway has failed")
+fn gateway_failed() -> HttpError {
+    HttpError::new(StatusCode::INTERNAL_SERVER_ERROR, "the gateway has failed")
 }
 
 /// Runs a handler in another thread, because the client that it uses waits for its replies.
 fn blocking(
     method: MethodFilter,
-    handler: impl Fn(&Gateway, &CompleteRequest) -> Result<Answer, Refusal> + Copy + Send + Sync + 'static,
+    handler: impl Fn(&Gateway, &CompleteRequest) -> Result<Answer, HttpError> + Copy + Send + Sync + 'static,
 ) -> Route {
-    any(wrong_method).on(method, move |State(gateway): State<Arc<Gateway>>, Extension(asked)| async move {
-        let answered = tokio::task::spawn_blocking(move || handler(&gateway, &asked)).await;
+    any(wrong_method).on(method, move |State(gateway): State<Arc<Gateway>>, Extension(request)| async move {
+        let answered = tokio::task::spawn_blocking(move || handler(&gateway, &request)).await;
         answered.unwrap_or_else(|_| Err(gateway_failed()))
     })
 }
 
-async fn wrong_method(Extension(asked): Extension<CompleteRequest>) -> Refusal {
-    Refusal::new(StatusCode::METHOD_NOT_ALLOWED, &format!("{} does not take {}", asked.path, asked.method))
+async fn wrong_method(Extension(request): Extension<CompleteRequest>) -> HttpError {
+    HttpError::new(StatusCode::METHOD_NOT_ALLOWED, &format!("{} does not take {}", request.path, request.method))
 }
 
-async fn not_found(Extension(asked): Extension<CompleteRequest>) -> Refusal {
-    match asked.path.starts_with(api::ROOT) {
+async fn not_found(Extension(request): Extension<CompleteRequest>) -> HttpError {
+    match request.path.starts_with(api::ROOT) {
         true => api::not_found(),
-        false => Refusal::new(StatusCode::NOT_FOUND, "there is nothing at this address; the page is at /"),
+        false => HttpError::new(StatusCode::NOT_FOUND, "there is nothing at this address; the page is at /"),
     }
 }
 
 /// The page itself holds nothing secret. But if the broker has users, the browser must ask for a password now: it sends it
 /// with all later requests.
-fn page(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
-    match gateway.access.open(&asked.caller).and_then(|mut client| client.hello()) {
-        Err(error) if error.is(Code::Denied) => Err(Refusal::at_sign_in(&error)),
+fn page(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, HttpError> {
+    match gateway.access.open(&request.caller).and_then(|mut client| client.hello()) {
+        Err(error) if error.is(Code::Denied) => Err(HttpError::at_sign_in(&error)),
         _ => Ok(Answer::new("text/html; charset=utf-8", include_str!("page/index.html"))),
     }
 }
 
-fn metrics(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
-    let taken = measured(gateway, asked, Detail::Metrics)?;
-    gateway.access.note_scrape();
+fn metrics(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, HttpError> {
+    let taken = measured(gateway, request, Detail::Metrics)?;
+    gateway.access.record_scrape();
     Ok(Answer::new(prometheus::KIND, prometheus::write(&taken.all)))
 }
 
-fn status_json(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
-    Ok(Answer::json(&status::write(&*measured(gateway, asked, Detail::Metrics)?)))
+fn status_json(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, HttpError> {
+    Ok(Answer::json(&status::write(&*measured(gateway, request, Detail::Metrics)?)))
 }
 
 /// `/status.json`, and what else the page needs at each refresh.
-fn console_json(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
-    let taken = measured(gateway, asked, Detail::Console)?;
+fn console_json(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, HttpError> {
+    let taken = measured(gateway, request, Detail::Console)?;
     let mut status = status::write(&taken);
     status["console"] = taken.console.clone().into();
     Ok(Answer::json(&status))
@@ -230,44 +230,43 @@ struct Topics {
 }
 
 /// The last hour, if the caller may see what is measured.
-fn history(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
-    let Topics { topics, queue } = body::parse(&asked.body)?;
-    gateway.access.connect(&asked.caller)?.metrics()?;
+fn history(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let Topics { topics, queue } = body::parse(&request.body)?;
+    gateway.access.connect(&request.caller)?.metrics()?;
     Ok(gateway.history.write(&Vec::from_iter(topics), queue.as_ref()))
 }
 
 /// What is measured, if the caller may see it.
-fn measured(gateway: &Gateway, asked: &CompleteRequest, detail: Detail) -> Result<Arc<Measurement>, Refusal> {
-    let taken = gateway.measures.take(&asked.caller, detail);
+fn measured(gateway: &Gateway, request: &CompleteRequest, detail: Detail) -> Result<Arc<Measurement>, HttpError> {
+    let taken = gateway.measures.take(&request.caller, detail);
     match &taken.trouble {
-        Some(error) if error.is(Code::Denied) => Err(Refusal::of(error)),
+        Some(error) if error.is(Code::Denied) => Err(HttpError::of(error)),
         _ => Ok(taken),
     }
 }
 
 /// Whether the broker takes requests. If not, says why, and how far its start is.
-fn ready(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
+fn ready(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, HttpError> {
     let unavailable = |error: Error| match error.is(Code::Halted) {
-        true => Refusal { status: StatusCode::SERVICE_UNAVAILABLE, ..Refusal::of(&error) },
-        false => Refusal::at_sign_in(&error),
+        true => HttpError { status: StatusCode::SERVICE_UNAVAILABLE, ..HttpError::of(&error) },
+        false => HttpError::at_sign_in(&error),
     };
-    gateway.access.open(&asked.caller).and_then(|mut client| client.ping()).map_err(unavailable)?;
+    gateway.access.open(&request.caller).and_then(|mut client| client.ping()).map_err(unavailable)?;
     if gateway.access.lacks_store() {
-        let sentence =
-            "this broker was started without its object store, so another one may serve; see plimsoll status";
-        return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, sentence));
+        let message = "this broker was started without its object store, so another one may serve; see plimsoll status";
+        return Err(HttpError::new(StatusCode::SERVICE_UNAVAILABLE, message));
     }
     Ok(Answer::text("OK\n"))
 }
 
 /// Prints who has asked for what, and what came of it.
-fn log(gateway: &Gateway, asked: &CompleteRequest, done: &Result<Done, Refusal>) {
+fn log(gateway: &Gateway, request: &CompleteRequest, done: &Result<Done, HttpError>) {
     let text = |text: &str| FieldValue::Text(text.to_owned());
-    let operation = asked.path.trim_start_matches("/api/");
-    let mut fields = vec![("peer", text(&asked.caller.peer.to_string())), ("operation", text(operation))];
+    let operation = request.path.trim_start_matches("/api/");
+    let mut fields = vec![("peer", text(&request.caller.peer.to_string())), ("operation", text(operation))];
     match done {
         Ok(done) => fields.extend(done.told.iter().cloned()),
-        Err(refusal) => fields.push(("refused", text(&refusal.sentence))),
+        Err(error) => fields.push(("refused", text(&error.message))),
     }
     gateway.log.print(&Report { name: "OPERATOR", fields });
 }

@@ -1,6 +1,6 @@
 //! Lists and changes schedules for the page.
 
-use super::answer::{Done, Refusal};
+use super::answer::{Done, HttpError};
 use super::api::SetSchedule;
 use super::page_call::PageCall;
 use crate::schedule_json::ShownSchedule;
@@ -18,7 +18,7 @@ struct Page {
 }
 
 /// `/api/schedules`: the next few. An empty list is the end.
-pub(super) async fn list(call: PageCall) -> Result<Value, Refusal> {
+pub(super) async fn list(call: PageCall) -> Result<Value, HttpError> {
     let Page { after } = call.body()?;
     let after = after.as_ref().map(|(topic, name)| (&topic[..], &name[..]));
     let page = call.actions().client().await?.schedules_after(None, after).await?;
@@ -36,11 +36,11 @@ struct ToSet {
 }
 
 /// `/api/set-schedule`.
-pub(super) async fn set(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn set(call: PageCall) -> Result<Done, HttpError> {
     let ToSet { topic, name, schedule, is_new } = call.body()?;
     if is_new && call.actions().client().await?.schedule(&topic, &name).await?.is_some() {
-        let sentence = format!("topic {topic} has a schedule {name} already; edit it, or choose another name");
-        return Err(Refusal::new(StatusCode::CONFLICT, &sentence));
+        let message = format!("topic {topic} has a schedule {name} already; edit it, or choose another name");
+        return Err(HttpError::new(StatusCode::CONFLICT, &message));
     }
     Ok(changed(&call.actions().set_schedule(&topic, &name, &schedule).await?))
 }
@@ -53,19 +53,19 @@ struct Named {
 }
 
 /// `/api/pause-schedule` and `/api/resume-schedule`.
-pub(super) async fn pause(call: PageCall, pauses: bool) -> Result<Done, Refusal> {
+pub(super) async fn pause(call: PageCall, pauses: bool) -> Result<Done, HttpError> {
     let Named { topic, name } = call.body()?;
     Ok(changed(&call.actions().pause_schedule(&topic, &name, pauses).await?))
 }
 
 /// `/api/delete-schedule`.
-pub(super) async fn delete(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn delete(call: PageCall) -> Result<Done, HttpError> {
     let Named { topic, name } = call.body()?;
     Ok(changed(&call.actions().client().await?.delete_schedule(&topic, &name).await?))
 }
 
 /// `/api/run-schedule`.
-pub(super) async fn run(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn run(call: PageCall) -> Result<Done, HttpError> {
     let Named { topic, name } = call.body()?;
     let receipt = call.actions().client().await?.run_schedule(&topic, &name).await?;
     Ok(done(json!({ "partition": receipt.position.partition, "offset": receipt.position.offset }), topic, name))

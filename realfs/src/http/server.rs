@@ -1,6 +1,6 @@
 //! Connections of web browsers and monitoring, with limits on their number, their time and the size of what they send.
 
-use super::answer::{Answer, CompleteRequest, EVENTS, Refusal, ask_to_sign_in};
+use super::answer::{Answer, CompleteRequest, EVENTS, HttpError, ask_to_sign_in};
 use super::caller::Caller;
 use super::{Allowed, cors, guard, tls};
 use crate::server::{LogFormat, ServerTls};
@@ -236,7 +236,7 @@ fn warn_of_tls(log: LogFormat, peer: SocketAddr) {
 }
 
 /// Applies the guard and the limits of a body, which hold for every address, and then asks the router.
-async fn answer(head: &Parts, body: Incoming, peer: &Peer, site: &Site) -> Result<Response, Refusal> {
+async fn answer(head: &Parts, body: Incoming, peer: &Peer, site: &Site) -> Result<Response, HttpError> {
     if site.tls.is_some() && peer.shown_certificate.is_none() {
         tls::check_plain(head)?;
     }
@@ -247,17 +247,17 @@ async fn answer(head: &Parts, body: Incoming, peer: &Peer, site: &Site) -> Resul
     let body = match timeout(REQUEST_TIME, Limited::new(body, BODY_BYTES_MAX).collect()).await {
         Ok(Ok(body)) => body.to_bytes(),
         Ok(Err(_)) => {
-            let sentence = format!("the request has no end, or more than {BODY_BYTES_MAX} bytes");
-            return Err(Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, &sentence));
+            let message = format!("the request has no end, or more than {BODY_BYTES_MAX} bytes");
+            return Err(HttpError::new(StatusCode::PAYLOAD_TOO_LARGE, &message));
         }
-        Err(_) => return Err(Refusal::new(StatusCode::REQUEST_TIMEOUT, "the request did not arrive in time")),
+        Err(_) => return Err(HttpError::new(StatusCode::REQUEST_TIMEOUT, "the request did not arrive in time")),
     };
     let caller = Caller::new(peer.address, &head.headers);
     let has_login = caller.login.is_some();
     let path = head.uri.path().to_owned();
-    let asked = CompleteRequest { method: head.method.clone(), path, body, is_json: guard::is_json(head), caller };
+    let complete = CompleteRequest { method: head.method.clone(), path, body, is_json: guard::is_json(head), caller };
     let mut request = Request::from_parts(head.clone(), Body::empty());
-    request.extensions_mut().insert(asked);
+    request.extensions_mut().insert(complete);
     // A router is always ready, so it needs no `poll_ready`.
     let Ok(response) = site.router.clone().call(request).await;
     Ok(if has_login { response } else { ask_to_sign_in(response) })

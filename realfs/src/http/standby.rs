@@ -1,6 +1,6 @@
 //! The addresses for monitoring while the process is a standby, and has no broker to ask.
 
-use super::answer::{Answer, Refusal};
+use super::answer::{Answer, HttpError};
 use super::measures::{Measurement, role};
 use super::{process, prometheus, status};
 use axum::Router;
@@ -61,7 +61,9 @@ type Standby = State<(StandbyStatus, PathBuf)>;
 /// Its status is 503 too, for a load balancer that asks for `/`. It loads itself again, so it shows a takeover.
 async fn page(State((status, _)): Standby) -> Response {
     let (state, pair) = status.get();
-    let Some(pair) = pair else { return Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason(state)).into_response() };
+    let Some(pair) = pair else {
+        return HttpError::new(StatusCode::SERVICE_UNAVAILABLE, reason(state)).into_response();
+    };
     let row = |name: &str, text: &str, is_problem: bool| {
         let class = if is_problem { " class=\"obstacle\"" } else { "" };
         format!("<tr><th>{name}</th><td{class}>{}</td></tr>", escape_html(text))
@@ -111,8 +113,8 @@ async fn status_json(State((status, data)): Standby) -> Answer {
 
 /// With `?standby=ok`, a standby that could take over counts as ready. A rolling update waits for that before it stops
 /// the other machine.
-async fn ready(State((status, _)): Standby, uri: Uri) -> Result<Answer, Refusal> {
-    let unavailable = |reason: &str| Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason));
+async fn ready(State((status, _)): Standby, uri: Uri) -> Result<Answer, HttpError> {
+    let unavailable = |reason: &str| Err(HttpError::new(StatusCode::SERVICE_UNAVAILABLE, reason));
     let counts_standby = uri.query().is_some_and(|query| query.split('&').any(|pair| pair == "standby=ok"));
     match status.get() {
         (StandbyState::Watching(_), Some(pair)) if counts_standby && pair.obstacle.is_empty() => {
@@ -123,8 +125,8 @@ async fn ready(State((status, _)): Standby, uri: Uri) -> Result<Answer, Refusal>
     }
 }
 
-async fn unavailable(State((status, _)): Standby) -> Refusal {
-    Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason(status.get().0))
+async fn unavailable(State((status, _)): Standby) -> HttpError {
+    HttpError::new(StatusCode::SERVICE_UNAVAILABLE, reason(status.get().0))
 }
 
 fn reason(state: StandbyState) -> &'static str {

@@ -1,6 +1,6 @@
 //! HTTPS, with the certificate and the client CAs of the broker's other ports.
 
-use super::answer::Refusal;
+use super::answer::HttpError;
 use crate::server::ServerTls;
 use hyper::http::request::Parts;
 use hyper::{Method, StatusCode};
@@ -34,12 +34,12 @@ pub(super) async fn until_untrusted(mut tls: watch::Receiver<ServerTls>, chain: 
 }
 
 /// For a request without TLS, on an address that has it.
-pub(super) fn check_plain(head: &Parts) -> Result<(), Refusal> {
+pub(super) fn check_plain(head: &Parts) -> Result<(), HttpError> {
     if [Method::GET, Method::HEAD].contains(&head.method) && WITHOUT_TLS.contains(&head.uri.path()) {
         return Ok(());
     }
-    let sentence = "this port requires TLS, except for /healthz and /readyz; use https://";
-    Err(Refusal::new(StatusCode::FORBIDDEN, sentence))
+    let message = "this port requires TLS, except for /healthz and /readyz; use https://";
+    Err(HttpError::new(StatusCode::FORBIDDEN, message))
 }
 
 pub(super) fn is_valid_for(certificate: &CertificateDer<'_>, host: &str) -> bool {

@@ -2,7 +2,7 @@
 //!
 //! Values are written as on the command line, such as `7d` and `64MiB`.
 
-use super::answer::{Done, Refusal};
+use super::answer::{Done, HttpError};
 use super::page_call::PageCall;
 use crate::cli::values;
 use hyper::StatusCode;
@@ -32,7 +32,7 @@ struct Change {
 }
 
 /// `/api/settings`.
-pub(super) async fn settings(call: PageCall) -> Result<Value, Refusal> {
+pub(super) async fn settings(call: PageCall) -> Result<Value, HttpError> {
     let Named { topic } = call.body()?;
     let mut settings = Vec::new();
     for (name, value, origin) in call.actions().client().await?.settings(&topic).await? {
@@ -51,20 +51,20 @@ pub(super) async fn settings(call: PageCall) -> Result<Value, Refusal> {
 }
 
 /// `/api/create-topic`.
-pub(super) async fn create(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn create(call: PageCall) -> Result<Done, HttpError> {
     let change: Change = call.body()?;
     let settings = change.parsed()?;
     // CREATE can be repeated, but a person who is told "created" expects an empty topic.
     if call.actions().has_topic(&change.topic).await? {
-        let sentence = format!("the topic {} exists already; choose another name", change.topic);
-        return Err(Refusal::new(StatusCode::CONFLICT, &sentence));
+        let message = format!("the topic {} exists already; choose another name", change.topic);
+        return Err(HttpError::new(StatusCode::CONFLICT, &message));
     }
     call.actions().create_topic(&change.topic, &settings).await?;
     Ok(done(change.topic, settings))
 }
 
 /// `/api/alter-topic`.
-pub(super) async fn alter(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn alter(call: PageCall) -> Result<Done, HttpError> {
     let change: Change = call.body()?;
     let settings = change.parsed()?;
     call.actions().alter_topic(&change.topic, &settings, change.force).await?;
@@ -72,7 +72,7 @@ pub(super) async fn alter(call: PageCall) -> Result<Done, Refusal> {
 }
 
 /// `/api/delete-topic`.
-pub(super) async fn delete(call: PageCall) -> Result<Done, Refusal> {
+pub(super) async fn delete(call: PageCall) -> Result<Done, HttpError> {
     let Named { topic } = call.body()?;
     call.actions().client().await?.delete(&topic).await?;
     Ok(done(topic, Vec::new()))
@@ -80,7 +80,7 @@ pub(super) async fn delete(call: PageCall) -> Result<Done, Refusal> {
 
 impl Change {
     /// The settings as the broker takes them.
-    fn parsed(&self) -> Result<Vec<(&'static str, String)>, Refusal> {
+    fn parsed(&self) -> Result<Vec<(&'static str, String)>, HttpError> {
         let mut settings = Vec::new();
         for (name, text) in &self.settings {
             let row = definition(name)?;
@@ -88,7 +88,7 @@ impl Change {
                 UNSET => Ok(UNSET.to_owned()),
                 text => values::number(row.unit, &row.range(), text).map(|number| row.show(number)),
             };
-            settings.push((row.name, value.map_err(|reason| Refusal::invalid(label(row), &reason))?));
+            settings.push((row.name, value.map_err(|reason| HttpError::invalid(label(row), &reason))?));
         }
         Ok(settings)
     }
@@ -99,9 +99,9 @@ fn label(row: &Definition) -> &'static str {
     if row.flag == "flush" { row.name } else { row.flag }
 }
 
-fn definition(name: &str) -> Result<&'static Definition, Refusal> {
+fn definition(name: &str) -> Result<&'static Definition, HttpError> {
     let row = SETTINGS.iter().find(|row| row.name == name);
-    row.ok_or_else(|| Refusal::invalid(name, "is no setting of a topic; plimsoll topic show lists them"))
+    row.ok_or_else(|| HttpError::invalid(name, "is no setting of a topic; plimsoll topic show lists them"))
 }
 
 fn done(topic: String, settings: Vec<(&'static str, String)>) -> Done {

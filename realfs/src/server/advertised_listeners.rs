@@ -43,7 +43,7 @@ impl AdvertisedListener {
     /// # Errors
     /// Half a sentence about the first one that is not.
     pub(crate) fn check_all(all: &[AdvertisedListener], listen: &[String]) -> Result<(), String> {
-        match all.iter().find(|value| !listen.iter().any(|given| value.is_for(given))) {
+        match all.iter().find(|value| !listen.iter().any(|configured| value.is_for(configured))) {
             Some(value) => Err(format!(
                 "names {}, which is no port or TCP address of --listen ({}); add it there too",
                 value.listener,
@@ -53,9 +53,9 @@ impl AdvertisedListener {
         }
     }
 
-    pub(super) fn is_for(&self, given: &str) -> bool {
-        let has_port = given.rsplit_once(':').is_some_and(|(_, port)| port == self.listener);
-        !given.starts_with(UNIX) && (has_port || given == self.listener)
+    pub(super) fn is_for(&self, configured: &str) -> bool {
+        let has_port = configured.rsplit_once(':').is_some_and(|(_, port)| port == self.listener);
+        !configured.starts_with(UNIX) && (has_port || configured == self.listener)
     }
 }
 

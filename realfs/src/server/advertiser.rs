@@ -10,7 +10,7 @@ use std::net::{IpAddr, SocketAddr};
 struct BoundListener {
     id: ListenerId,
     /// Its value of `--listen`.
-    given: String,
+    configured: String,
     bound: SocketAddr,
 }
 
@@ -18,8 +18,8 @@ impl BoundListener {
     /// The address that the operator has chosen for its clients. `None`: it is found out.
     fn chosen<'a>(&self, options: &'a ProcessOptions) -> Option<&'a str> {
         let values = || options.advertised_listeners.iter();
-        let exact = values().find(|value| value.listener == self.given);
-        match exact.or_else(|| values().find(|value| value.is_for(&self.given))) {
+        let exact = values().find(|value| value.listener == self.configured);
+        match exact.or_else(|| values().find(|value| value.is_for(&self.configured))) {
             Some(value) => value.address.as_deref(),
             None => options.advertise.as_deref(),
         }
@@ -35,10 +35,10 @@ impl Advertiser {
     /// `listeners` begins with those of `--listen`, in that order.
     pub(super) fn new(options: &ProcessOptions, listeners: &[Listener]) -> Advertiser {
         let mut tcp = Vec::new();
-        for (given, listener) in options.listen.iter().zip(listeners) {
+        for (configured, listener) in options.listen.iter().zip(listeners) {
             if let Listener::Tcp(_, bound) = listener {
                 let id = ListenerId { position: tcp.len(), port: bound.port() };
-                tcp.push(BoundListener { id, given: given.clone(), bound: *bound });
+                tcp.push(BoundListener { id, configured: configured.clone(), bound: *bound });
             }
         }
         Advertiser { listeners: tcp }

@@ -77,7 +77,7 @@ pub(super) struct Storage {
 pub(super) struct OpenDirectories {
     paths: Vec<PathBuf>,
     opened: BTreeMap<CopyId, Directory>,
-    given: ConfiguredPlaces,
+    configured: ConfiguredPlaces,
     copies: Copies,
     /// Their data is on a volume that is not mounted. The broker may take over from a store, but must not begin anew.
     pub(super) lacks_mount: bool,
@@ -103,7 +103,7 @@ pub(super) fn open(options: &ProcessOptions) -> Result<OpenDirectories, OpenErro
     }
     let mut opened = BTreeMap::new();
     let store = store(options).map_err(OpenError::Unusable)?;
-    let mut given = ConfiguredPlaces {
+    let mut configured = ConfiguredPlaces {
         directories: Vec::new(),
         needed: options.copies_needed,
         entropy: options.config.entropy,
@@ -116,13 +116,13 @@ pub(super) fn open(options: &ProcessOptions) -> Result<OpenDirectories, OpenErro
                 None
             }
             Err(DirectoryError::NotFree(reason)) => return Err(OpenError::Unsafe(reason)),
-            Err(DirectoryError::InUse(sentence)) => return Err(OpenError::Unusable(sentence)),
-            Err(DirectoryError::Unusable(sentence)) if paths.len() == 1 => {
-                return Err(mounts::explain_absence(path).map_or(OpenError::Unusable(sentence), OpenError::Unsafe));
+            Err(DirectoryError::InUse(message)) => return Err(OpenError::Unusable(message)),
+            Err(DirectoryError::Unusable(message)) if paths.len() == 1 => {
+                return Err(mounts::explain_absence(path).map_or(OpenError::Unusable(message), OpenError::Unsafe));
             }
-            Err(DirectoryError::Unusable(sentence)) => Some(sentence),
+            Err(DirectoryError::Unusable(message)) => Some(message),
         };
-        given.directories.push(ConfiguredDirectory { name: path.display().to_string(), unusable });
+        configured.directories.push(ConfiguredDirectory { name: path.display().to_string(), unusable });
     }
     let lacks_mount = check_mounts(options, &paths, &opened)?;
     warn(options.log, &paths, &opened);
@@ -131,7 +131,7 @@ pub(super) fn open(options: &ProcessOptions) -> Result<OpenDirectories, OpenErro
     if let Some(store) = &store {
         copies.open_store(&store.name, CopyId(paths.len() as u32)).map_err(OpenError::Unusable)?;
     }
-    Ok(OpenDirectories { paths, opened, given, copies, lacks_mount })
+    Ok(OpenDirectories { paths, opened, configured, copies, lacks_mount })
 }
 
 /// Returns whether a mount is missing. That is an error, unless a store can stand in for it.
@@ -159,18 +159,18 @@ impl OpenDirectories {
         chooser: impl FnOnce(ConfiguredPlaces) -> Chooser,
         options: &ProcessOptions,
     ) -> Result<Directories, OpenError> {
-        let OpenDirectories { paths, mut opened, given, mut copies, .. } = self;
-        let (directories, store) = (given.directories.clone(), given.store.clone());
+        let OpenDirectories { paths, mut opened, configured, mut copies, .. } = self;
+        let (directories, store) = (configured.directories.clone(), configured.store.clone());
         let patience = if directories.len() == 1 && store.is_none() { Duration::MAX } else { PATIENCE };
-        let choice = match copies.run(chooser(given), patience, &|report| options.log.print(report)) {
+        let choice = match copies.run(chooser(configured), patience, &|report| options.log.print(report)) {
             Ok(choice) => choice,
-            Err(sentence) => {
+            Err(message) => {
                 for (copy, directory) in &opened {
                     directory.remove_if_unused(&paths[copy.0 as usize]);
                 }
                 copies.locked.extend(opened.into_iter().map(|(copy, directory)| (copy, Arc::new(directory))));
                 copies.release();
-                return Err(OpenError::Unsafe(sentence));
+                return Err(OpenError::Unsafe(message));
             }
         };
         let places = paths.iter().map(PathBuf::as_path).chain(store.iter().map(|store| Path::new(&store.name)));
@@ -178,8 +178,8 @@ impl OpenDirectories {
         let locations = (0..).map(CopyId).zip(places).map(locate).collect();
         copies.give_up(choice.first);
         let first = opened.remove(&choice.first).expect("only a directory that is open can be chosen");
-        for (copy, given) in (0..).map(CopyId).zip(directories).filter(|(copy, _)| *copy != choice.first) {
-            let found = opened.remove(&copy).map(Arc::new).ok_or(given.unusable.unwrap_or_default());
+        for (copy, configured) in (0..).map(CopyId).zip(directories).filter(|(copy, _)| *copy != choice.first) {
+            let found = opened.remove(&copy).map(Arc::new).ok_or(configured.unusable.unwrap_or_default());
             copies.unwatched.insert(copy, (paths[copy.0 as usize].clone(), found));
         }
         Ok(Directories { first, path: paths[choice.first.0 as usize].clone(), choice, locations, copies })
@@ -187,16 +187,16 @@ impl OpenDirectories {
 
     /// For a broker that stands by at this address. An error is a sentence.
     pub(super) fn for_standby(self, address: &str) -> (ConfiguredPlaces, Result<Storage, String>) {
-        let OpenDirectories { paths, opened, given, mut copies, .. } = self;
+        let OpenDirectories { paths, opened, configured, mut copies, .. } = self;
         for (copy, directory) in opened {
             directory.sign(address);
             copies.locked.insert(copy, Arc::new(directory));
         }
         let storage = match copies.locked.first_key_value() {
             Some((copy, first)) => Ok(Storage { first: first.clone(), path: paths[copy.0 as usize].clone(), copies }),
-            None => Err(given.directories[0].unusable.clone().unwrap_or_default()),
+            None => Err(configured.directories[0].unusable.clone().unwrap_or_default()),
         };
-        (given, storage)
+        (configured, storage)
     }
 }
 

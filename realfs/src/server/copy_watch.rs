@@ -26,7 +26,7 @@ pub(super) fn watch(path: &Path, found: PathContent, owner: &Weak<()>, changed: 
             Ok(directory) if directory.upgrade().is_some_and(|directory| directory.is_at(path)) => continue,
             // It is opened only in the next turn, because the operator may be about to put something there.
             Ok(_) => Err("its directory was removed or replaced".to_owned()),
-            Err(known) => match Directory::open_free(path).map_err(|unopened| unopened.sentence()) {
+            Err(known) => match Directory::open_free(path).map_err(|unopened| unopened.message()) {
                 Err(reason) if reason == *known => continue,
                 opened => opened.map(Arc::new),
             },

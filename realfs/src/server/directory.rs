@@ -22,10 +22,10 @@ pub(crate) enum DirectoryError {
 
 impl DirectoryError {
     /// The sentence.
-    pub(crate) fn sentence(self) -> String {
-        let (DirectoryError::NotFree(sentence) | DirectoryError::InUse(sentence) | DirectoryError::Unusable(sentence)) =
+    pub(crate) fn message(self) -> String {
+        let (DirectoryError::NotFree(message) | DirectoryError::InUse(message) | DirectoryError::Unusable(message)) =
             self;
-        sentence
+        message
     }
 }
 
@@ -62,8 +62,8 @@ impl Directory {
             // In a read-only parent this fails even if the directory exists. Opening it below shows whether it can be used.
             Err(_) if path.exists() => {}
             Err(errno) => {
-                let sentence = format!("cannot create the data directory {shown}: {}", words(errno));
-                return Err(DirectoryError::Unusable(sentence));
+                let message = format!("cannot create the data directory {shown}: {}", words(errno));
+                return Err(DirectoryError::Unusable(message));
             }
         }
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
@@ -184,8 +184,8 @@ fn words(errno: Errno) -> String {
 mod tests {
     use super::*;
 
-    fn refusal(path: &Path) -> String {
-        Directory::open(path).err().unwrap().sentence()
+    fn error(path: &Path) -> String {
+        Directory::open(path).err().unwrap().message()
     }
 
     #[test]
@@ -194,7 +194,7 @@ mod tests {
         let path = parent.path().join("data");
         let directory = Directory::open(&path).unwrap();
         directory.sign("127.0.0.1:7717");
-        let refused = refusal(&path);
+        let refused = error(&path);
         let holder = format!("in use by process {} (listening on 127.0.0.1:7717);", std::process::id());
         assert!(refused.contains(&holder), "{refused}");
         drop(directory);
@@ -210,7 +210,7 @@ mod tests {
         std::fs::create_dir(&data).unwrap();
         std::fs::write(&other, "precious").unwrap();
         std::os::unix::fs::symlink(&other, data.join("LOCK")).unwrap();
-        let refused = refusal(&data);
+        let refused = error(&data);
         assert!(refused.ends_with("/LOCK is a symbolic link; remove it"), "{refused}");
         assert_eq!(std::fs::read_to_string(&other).unwrap(), "precious");
     }
@@ -220,13 +220,13 @@ mod tests {
         let parent = tempfile::tempdir().unwrap();
         let file = parent.path().join("file");
         std::fs::write(&file, "").unwrap();
-        for (path, sentence) in
+        for (path, message) in
             [(file.clone(), "is not a directory"), (parent.path().join("a/b"), "its parent does not")]
         {
-            let refused = refusal(&path);
-            assert!(refused.contains(sentence) && refused.contains(path.to_str().unwrap()), "{refused}");
+            let refused = error(&path);
+            assert!(refused.contains(message) && refused.contains(path.to_str().unwrap()), "{refused}");
         }
-        let inside = refusal(&file.join("x"));
+        let inside = error(&file.join("x"));
         assert!(inside.contains("Not a directory"), "{inside}");
     }
 }

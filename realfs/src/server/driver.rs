@@ -580,7 +580,7 @@ impl<'a> Driver<'a> {
     /// Sleeps until something happens, and notes what it was.
     fn wait(&mut self, events: &mut Events) -> io::Result<()> {
         let now_ns = monotonic_ns();
-        self.connector.note_turn(self.looked_ns, now_ns);
+        self.connector.record_turn(self.looked_ns, now_ns);
         let next_wake = self.broker.next_wake();
         let has_work = !self.backend.to_receive.is_empty()
             || !self.backend.to_flush.is_empty()
@@ -661,8 +661,8 @@ impl<'a> Driver<'a> {
             if self.broker.order_takeover() {
                 self.tell(Event::Wake);
             } else {
-                let sentence = "the signal USR1 is ignored: it is for a standby, and this broker serves";
-                self.backend.log.warn(sentence.to_owned());
+                let message = "the signal USR1 is ignored: it is for a standby, and this broker serves";
+                self.backend.log.warn(message.to_owned());
             }
         }
         if self.signals.is_stop() {
@@ -672,8 +672,9 @@ impl<'a> Driver<'a> {
 
     /// Reads the settings again. If they have a mistake, they are reported and nothing changes.
     fn read_configuration(&mut self) {
-        let wanted = (self.reload)().and_then(|wanted| self.options.validate(&wanted.config).map(|()| wanted));
-        match wanted.and_then(|wanted| Ok((wanted, secure::read(&self.options)?))) {
+        let requested =
+            (self.reload)().and_then(|requested| self.options.validate(&requested.config).map(|()| requested));
+        match requested.and_then(|requested| Ok((requested, secure::read(&self.options)?))) {
             Ok((ReloadedSettings { mut config, advertised_listeners, kept }, secured)) => {
                 secured.warnings.into_iter().for_each(|warning| self.backend.log.warn(warning));
                 let mut changed_elsewhere = secure::changed(self.tls.as_ref(), secured.tls.as_ref());
@@ -691,8 +692,8 @@ impl<'a> Driver<'a> {
                 self.options.config = config.clone();
                 self.tell(Event::Reconfigure { config: Box::new(config), changed_elsewhere, kept_elsewhere: kept });
             }
-            Err(sentence) => {
-                let fields = vec![("reason", FieldValue::Text(sentence))];
+            Err(message) => {
+                let fields = vec![("reason", FieldValue::Text(message))];
                 self.backend.log.print(&Report { name: "CONFIG_REFUSED", fields });
             }
         }

@@ -64,7 +64,7 @@ impl HandshakeError {
     }
 
     /// It follows the client's address.
-    pub(super) fn sentence(self) -> &'static str {
+    pub(super) fn message(self) -> &'static str {
         match self {
             HandshakeError::OnlyTls12 => {
                 "is refused, because it does not offer TLS 1.3; --tls-min-version 1.2 allows TLS 1.2"
@@ -92,10 +92,10 @@ pub(super) struct ToldRefusals(BTreeMap<HandshakeError, u64>);
 
 impl ToldRefusals {
     /// Returns whether this one is to be told now.
-    pub(super) fn note(&mut self, refusal: HandshakeError, now_ns: u64) -> bool {
-        let is_due = self.0.get(&refusal).is_none_or(|told_ns| now_ns >= told_ns + QUIET_NS);
+    pub(super) fn note(&mut self, error: HandshakeError, now_ns: u64) -> bool {
+        let is_due = self.0.get(&error).is_none_or(|told_ns| now_ns >= told_ns + QUIET_NS);
         if is_due {
-            self.0.insert(refusal, now_ns);
+            self.0.insert(error, now_ns);
         }
         is_due
     }

@@ -51,7 +51,7 @@ impl Connector {
     }
 
     /// A monitor has just read `/metrics`.
-    pub(crate) fn note_scrape(&self) {
+    pub(crate) fn record_scrape(&self) {
         self.last_scrape_seconds.store(UNIX_EPOCH.elapsed().map_or(0, |time| time.as_secs()), Ordering::Relaxed);
     }
 
@@ -59,7 +59,7 @@ impl Connector {
         self.last_scrape_seconds.load(Ordering::Relaxed)
     }
 
-    pub(super) fn note_turn(&self, begun_ns: u64, now_ns: u64) {
+    pub(super) fn record_turn(&self, begun_ns: u64, now_ns: u64) {
         self.longest_turn.note(begun_ns, now_ns);
     }
 

@@ -68,7 +68,7 @@ pub(crate) use memory::budget;
 pub(crate) use options::{HttpAddress, ProcessOptions, ReloadedSettings};
 pub(crate) use output::end_output;
 pub(crate) use preflight::check;
-pub(crate) use process::Refusal;
+pub(crate) use process::StartError;
 pub(crate) use report::{LogFormat, one_line};
 pub(crate) use secure::{ServerTls, USERS_BYTES_MAX, client_tls};
 pub(crate) use signals::take_signals_early;

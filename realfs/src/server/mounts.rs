@@ -33,8 +33,8 @@ pub(super) fn check(directories: &[(&Path, &Directory)], log: LogFormat) -> Resu
         match notes.missing_mount(path, &place) {
             // The operator has moved the data to another mount. Data on none may be what the mount has hidden.
             Some(_) if notes.is_needed_for(&place) && has_data(directory) => {}
-            Some(sentence) => {
-                missing.get_or_insert(sentence);
+            Some(message) => {
+                missing.get_or_insert(message);
                 continue;
             }
             None => {}

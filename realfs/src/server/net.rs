@@ -134,7 +134,7 @@ impl Connection {
         }
         self.readable = false;
         let read = self.read(scratch);
-        self.note_read(read)
+        self.record_read(read)
     }
 
     /// The job of receiving once during the TLS handshake, or else the result at once.
@@ -152,7 +152,7 @@ impl Connection {
     }
 
     /// `readable` was cleared before the read. It stays set if the kernel has reported more input since.
-    pub(super) fn note_read(&mut self, read: io::Result<Bytes>) -> Received {
+    pub(super) fn record_read(&mut self, read: io::Result<Bytes>) -> Received {
         match read {
             Ok(bytes) if bytes.is_empty() => {
                 self.input_ended = true;
@@ -204,7 +204,7 @@ impl Connection {
             }
             Err(error) => {
                 self.readable = false;
-                Some(self.note_read(Err(error)))
+                Some(self.record_read(Err(error)))
             }
         }
     }
@@ -246,7 +246,7 @@ impl Connection {
         }
         self.writable = false;
         let (sent, end) = self.out.send(&mut self.stream.lock());
-        (sent, self.note_sent(end, token, disk))
+        (sent, self.record_sent(end, token, disk))
     }
 
     /// The job of sending for one turn. `None`: nothing can be sent now.
@@ -267,7 +267,7 @@ impl Connection {
     }
 
     /// `writable` was cleared before sending. It stays set if the kernel has reported room since.
-    pub(super) fn note_sent(&mut self, end: SendEnd, token: u64, disk: &mut Disk) -> Flushed {
+    pub(super) fn record_sent(&mut self, end: SendEnd, token: u64, disk: &mut Disk) -> Flushed {
         self.writable |= !matches!(end, SendEnd::Blocked);
         match end {
             SendEnd::Empty if self.out.is_empty() => Flushed::Empty,

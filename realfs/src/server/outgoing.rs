@@ -132,7 +132,7 @@ impl Outgoing {
     /// Also fails with [`ErrorKind::WouldBlock`] if the kernel has taken only a part.
     fn send_bytes(&mut self, socket: &mut Socket) -> io::Result<()> {
         let mut slices = [IoSlice::new(&[]); SLICES];
-        let (mut used, mut wanted) = (0, 0);
+        let (mut used, mut requested) = (0, 0);
         for (slice, piece) in slices.iter_mut().zip(&self.pieces) {
             *slice = match piece {
                 Piece::Bytes(bytes) => IoSlice::new(bytes),
@@ -140,7 +140,7 @@ impl Outgoing {
                 Piece::File { .. } => break,
             };
             used += 1;
-            wanted += slice.len();
+            requested += slice.len();
         }
         let sent = socket.write_vectored(&slices[..used])?;
         self.bytes -= sent as u64;
@@ -155,7 +155,7 @@ impl Outgoing {
                 self.pieces.pop_front();
             }
         }
-        if socket.takes_more(sent == wanted) { Ok(()) } else { Err(ErrorKind::WouldBlock.into()) }
+        if socket.takes_more(sent == requested) { Ok(()) } else { Err(ErrorKind::WouldBlock.into()) }
     }
 
     /// Sends up to `part` bytes of the file that is next.

@@ -7,7 +7,7 @@ use super::link::Link;
 use super::options::ProcessOptions;
 use super::output::end_output;
 use super::pair_addresses;
-use super::process::{Process, Refusal, halted};
+use super::process::{Process, StartError, halted};
 use super::signals::Signals;
 use crate::exit;
 use crate::http::StandbyStatus;
@@ -20,7 +20,7 @@ use std::time::Duration;
 /// The pause after a start or a takeover that was refused.
 const RETRY: Duration = Duration::from_secs(1);
 
-pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
+pub(super) fn run(mut process: Process) -> Result<i32, StartError> {
     let mut entrance = Entrance::new(process.listen_for_clients()?);
     let clients = pair_addresses::of_clients(&entrance.listeners);
     let is_chosen = clients.is_some_and(|bound| {
@@ -29,7 +29,7 @@ pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
     let (link, link_addresses) = start_link(&process.options, clients, is_chosen)?;
     let (succession, status) = (Succession::new(link_addresses), StandbyStatus::default());
     process.monitor_standby(&status)?;
-    let mut last_refusal = None;
+    let mut last_error = None;
     let directories = loop {
         let pairing = Pairing { link: &link, clients, status: Some(status.clone()) };
         let decision = match stand_by(&mut process, &mut entrance, pairing, &succession)? {
@@ -39,16 +39,16 @@ pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
         };
         process.draw_entropy()?;
         let opened = copies::open(&process.options);
-        match opened
-            .and_then(|opened| opened.choose(|given| Chooser::in_pair(given, succession.clone()), &process.options))
-        {
+        match opened.and_then(|opened| {
+            opened.choose(|configured| Chooser::in_pair(configured, succession.clone()), &process.options)
+        }) {
             Ok(directories) => break directories,
-            Err(OpenError::Unsafe(reason)) if decision == Decision::Serve && last_refusal.as_ref() == Some(&reason) => {
+            Err(OpenError::Unsafe(reason)) if decision == Decision::Serve && last_error.as_ref() == Some(&reason) => {
                 return Ok(process.refuse_start(reason));
             }
             // The other machine was faster, or is back.
-            Err(OpenError::Unsafe(reason)) => process.options.log.warn(last_refusal.insert(reason).clone()),
-            Err(OpenError::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+            Err(OpenError::Unsafe(reason)) => process.options.log.warn(last_error.insert(reason).clone()),
+            Err(OpenError::Unusable(message)) => return Err(StartError { exit_code: exit::DIRECTORY, message }),
         }
         std::thread::sleep(RETRY);
     };
@@ -68,15 +68,15 @@ fn start_link(
     options: &ProcessOptions,
     clients: Option<std::net::SocketAddr>,
     is_chosen: bool,
-) -> Result<(Link, Vec<String>), Refusal> {
+) -> Result<(Link, Vec<String>), StartError> {
     let start = || {
         let listener = pair_addresses::listen(options, clients, is_chosen)?;
         let addresses = pair_addresses::of_link(options, listener.local_addr()?);
         Ok((Link::start(listener)?, addresses))
     };
-    start().map_err(|error: std::io::Error| Refusal {
+    start().map_err(|error: std::io::Error| StartError {
         exit_code: exit::CANNOT_LISTEN,
-        sentence: format!(
+        message: format!(
             "cannot listen for the other machine of the pair: {error}; choose another address with --pair-listen"
         ),
     })
@@ -88,21 +88,21 @@ fn stand_by(
     entrance: &mut Entrance,
     pairing: Pairing<'_>,
     succession: &Succession,
-) -> Result<Option<Decision>, Refusal> {
+) -> Result<Option<Decision>, StartError> {
     process.draw_entropy()?;
     let opened = match copies::open(&process.options) {
         Ok(opened) => opened,
         Err(OpenError::Unsafe(reason)) => return Ok(Some(Decision::Refuse(reason))),
-        Err(OpenError::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+        Err(OpenError::Unusable(message)) => return Err(StartError { exit_code: exit::DIRECTORY, message }),
     };
     let requires_data = opened.lacks_mount || !process.options.may_begin_pair();
     let addresses = entrance.addresses();
-    let (given, storage) = opened.for_standby(&addresses.join(", "));
-    let storage = storage.map_err(|sentence| Refusal { exit_code: exit::DIRECTORY, sentence })?;
+    let (configured, storage) = opened.for_standby(&addresses.join(", "));
+    let storage = storage.map_err(|message| StartError { exit_code: exit::DIRECTORY, message })?;
     let client_listeners = entrance.listeners.len();
     entrance.listeners.extend(process.listen_for_operator(&storage.first, &storage.path));
     let mut broker = process.broker()?;
-    broker.stand_by(given, succession.clone(), process.options.takeover_after_ms, requires_data);
+    broker.stand_by(configured, succession.clone(), process.options.takeover_after_ms, requires_data);
     let Process { options, secured, tls, signals, reload, .. } = process;
     let shared = Shared {
         options: options.clone(),
@@ -134,7 +134,7 @@ fn stand_by(
 /// thread, no lock and no claim. It keeps its process id, so a service manager notices nothing.
 ///
 /// Returns only if the process is to stop instead.
-fn begin_anew(signals: &mut Signals) -> Result<(), Refusal> {
+fn begin_anew(signals: &mut Signals) -> Result<(), StartError> {
     let failed = |error| halted(format!("cannot begin anew as the standby: {error}; start the broker again"));
     end_output();
     // After an upgrade the path leads to the new program, and the kernel marks the old one as deleted.

@@ -31,10 +31,10 @@ pub(super) fn listen(
     let port = clients.filter(|_| !is_chosen).and_then(|clients| clients.port().checked_add(PORT_DISTANCE));
     TcpListener::bind((ip, port.unwrap_or(0))).or_else(|error| {
         let listener = TcpListener::bind((ip, 0))?;
-        let (wanted, got) = (port.unwrap_or(0), listener.local_addr()?.port());
-        options
-            .log
-            .warn(format!("the pair's link can't have the port {wanted} ({error}), and has {got}; see --pair-listen"));
+        let (requested, got) = (port.unwrap_or(0), listener.local_addr()?.port());
+        options.log.warn(format!(
+            "the pair's link can't have the port {requested} ({error}), and has {got}; see --pair-listen"
+        ));
         Ok(listener)
     })
 }

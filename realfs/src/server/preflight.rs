@@ -31,9 +31,9 @@ pub(crate) fn check(options: &ProcessOptions) -> Result<(), String> {
         }
     }
     distinct_addresses(options)?;
-    if let Some(given) = copies::store(options)?.filter(|_| !cfg!(feature = "store")) {
+    if let Some(configured) = copies::store(options)?.filter(|_| !cfg!(feature = "store")) {
         // Without the feature this only refuses. A real store is not contacted.
-        Store::open(&given.name, drop)?;
+        Store::open(&configured.name, drop)?;
     }
     directories(options)
 }
@@ -153,7 +153,7 @@ fn directories(options: &ProcessOptions) -> Result<(), String> {
     let mut seen = BTreeSet::new();
     let mut paths = [&options.data].into_iter().chain(&options.copies);
     for path in paths.clone() {
-        directory::is_free(path).map_err(|sentence| format!("{}: {sentence}", path.display()))?;
+        directory::is_free(path).map_err(|message| format!("{}: {message}", path.display()))?;
         if let Ok(real) = path.canonicalize().or_else(|_| std::path::absolute(path))
             && !seen.insert(real)
         {

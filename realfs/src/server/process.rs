@@ -21,19 +21,19 @@ use std::path::{Path, PathBuf};
 
 /// Why no broker runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Refusal {
+pub(crate) struct StartError {
     /// The exit code of the process.
     pub(crate) exit_code: i32,
     /// One sentence for the person who started it.
-    pub(crate) sentence: String,
+    pub(crate) message: String,
 }
 
-pub(super) fn usage(sentence: String) -> Refusal {
-    Refusal { exit_code: exit::USAGE, sentence }
+pub(super) fn usage(message: String) -> StartError {
+    StartError { exit_code: exit::USAGE, message }
 }
 
-pub(super) fn halted(sentence: String) -> Refusal {
-    Refusal { exit_code: exit::HALTED, sentence }
+pub(super) fn halted(message: String) -> StartError {
+    StartError { exit_code: exit::HALTED, message }
 }
 
 pub(super) struct Process {
@@ -49,7 +49,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    pub(super) fn new(options: ProcessOptions, reload: SettingsLoader) -> Result<Process, Refusal> {
+    pub(super) fn new(options: ProcessOptions, reload: SettingsLoader) -> Result<Process, StartError> {
         // Who stops the process from now on gets a clean stop.
         let mut signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;
         let secured = preflight::settings(&options).map_err(usage)?;
@@ -66,7 +66,7 @@ impl Process {
         Ok(Process { options, secured, tls, _renewal: renewal, signals, reload, page: None, monitoring: None })
     }
 
-    pub(super) fn listen_for_clients(&self) -> Result<Vec<Listener>, Refusal> {
+    pub(super) fn listen_for_clients(&self) -> Result<Vec<Listener>, StartError> {
         let Process { options, secured, .. } = self;
         let mut listeners = Vec::new();
         for address in &options.listen {
@@ -90,7 +90,7 @@ impl Process {
     }
 
     /// Does nothing if it listens already.
-    pub(super) fn listen_for_http(&mut self) -> Result<(), Refusal> {
+    pub(super) fn listen_for_http(&mut self) -> Result<(), StartError> {
         let Process { options, secured, page: page @ None, .. } = self else { return Ok(()) };
         *page = http::listen(&options.http, options.log).map_err(|error| cannot_listen(&options.http, &error))?;
         if let Some(address) = page.as_ref().and_then(|page| page.local_addr().ok())
@@ -103,7 +103,7 @@ impl Process {
     }
 
     /// Answers for a standby at the address of the page, until [`Process::serve`].
-    pub(super) fn monitor_standby(&mut self, status: &StandbyStatus) -> Result<(), Refusal> {
+    pub(super) fn monitor_standby(&mut self, status: &StandbyStatus) -> Result<(), StartError> {
         self.listen_for_http()?;
         if let (Some(page), None) = (&self.page, &self.monitoring) {
             let options = http_options(&self.options, self.options.data.clone(), page, self.tls.as_ref());
@@ -122,11 +122,11 @@ impl Process {
                 }
                 self.secured = renewed;
             }
-            Err(sentence) => self.options.log.warn(format!("{sentence}; what was read before is used")),
+            Err(message) => self.options.log.warn(format!("{message}; what was read before is used")),
         }
     }
 
-    pub(super) fn draw_entropy(&mut self) -> Result<(), Refusal> {
+    pub(super) fn draw_entropy(&mut self) -> Result<(), StartError> {
         calls::fill_random(&mut self.options.config.entropy)
             .map_err(|errno| halted(format!("no random bytes: {}", io::Error::from(errno))))
     }
@@ -138,7 +138,7 @@ impl Process {
     }
 
     /// A broker with the settings and the users of the process.
-    pub(super) fn broker(&mut self) -> Result<Broker, Refusal> {
+    pub(super) fn broker(&mut self) -> Result<Broker, StartError> {
         let Process { options, secured, .. } = self;
         secured.warnings.drain(..).for_each(|warning| options.log.warn(warning));
         options.config.users = secured.users.clone();
@@ -157,7 +157,7 @@ impl Process {
         mut directories: Directories,
         pairing: Option<Pairing<'_>>,
         prepare: impl FnOnce(&mut Broker),
-    ) -> Result<(i32, bool), Refusal> {
+    ) -> Result<(i32, bool), StartError> {
         self.monitoring = None;
         let data = directories.path.clone();
         let addresses = entrance.addresses();
@@ -211,18 +211,20 @@ fn http_options<'a>(
     }
 }
 
-fn cannot_listen(address: &HttpAddress, error: &io::Error) -> Refusal {
+fn cannot_listen(address: &HttpAddress, error: &io::Error) -> StartError {
     let text = address.text().unwrap_or_default();
-    let sentence = format!("cannot listen on {text}: {error}; choose another address with --http, or --http off");
-    Refusal { exit_code: exit::CANNOT_LISTEN, sentence }
+    let message = format!("cannot listen on {text}: {error}; choose another address with --http, or --http off");
+    StartError { exit_code: exit::CANNOT_LISTEN, message }
 }
 
-fn listen(address: &str) -> Result<Listener, Refusal> {
+fn listen(address: &str) -> Result<Listener, StartError> {
     Listener::bind(address).map_err(|error| match error.kind() {
-        ErrorKind::InvalidInput => Refusal { exit_code: exit::USAGE, sentence: format!("--listen {address}: {error}") },
-        _ => Refusal {
+        ErrorKind::InvalidInput => {
+            StartError { exit_code: exit::USAGE, message: format!("--listen {address}: {error}") }
+        }
+        _ => StartError {
             exit_code: exit::CANNOT_LISTEN,
-            sentence: format!(
+            message: format!(
                 "cannot listen on {address}: {error}; stop what listens there or choose another with --listen"
             ),
         },

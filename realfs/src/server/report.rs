@@ -38,8 +38,8 @@ impl LogFormat {
     }
 
     /// Prints a warning: `WARN` and a sentence.
-    pub(crate) fn warn(self, sentence: String) {
-        self.print(&Report { name: "WARN", fields: vec![("message", FieldValue::Text(sentence))] });
+    pub(crate) fn warn(self, message: String) {
+        self.print(&Report { name: "WARN", fields: vec![("message", FieldValue::Text(message))] });
     }
 
     fn line(self, report: &Report) -> String {

@@ -108,7 +108,7 @@ fn read_users(path: &Path) -> Result<Users, String> {
         };
         format!("cannot read the users in {shown}: {error}{advice}")
     })?;
-    Users::parse(&text).map_err(|sentence| format!("{shown}: {sentence}"))
+    Users::parse(&text).map_err(|message| format!("{shown}: {message}"))
 }
 
 fn read_pem(what: &str, path: &Path) -> Result<Pem, String> {

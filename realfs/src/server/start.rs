@@ -4,7 +4,7 @@ use super::copies::{self, OpenDirectories, OpenError};
 use super::entrance::Entrance;
 use super::options::{ProcessOptions, SettingsLoader};
 use super::pair;
-use super::process::{Process, Refusal};
+use super::process::{Process, StartError};
 use crate::exit;
 use plimsoll_core::copies::Chooser;
 
@@ -16,7 +16,7 @@ use plimsoll_core::copies::Chooser;
 ///
 /// # Errors
 /// The broker could not start, or its event loop failed.
-pub(crate) fn serve(options: ProcessOptions, reload: SettingsLoader) -> Result<i32, Refusal> {
+pub(crate) fn serve(options: ProcessOptions, reload: SettingsLoader) -> Result<i32, StartError> {
     let mut process = Process::new(options, reload)?;
     if process.options.pair.is_some() {
         return pair::run(process);
@@ -33,7 +33,7 @@ pub(crate) fn serve(options: ProcessOptions, reload: SettingsLoader) -> Result<i
     let directories = match copies::open(options).and_then(choose) {
         Ok(directories) => directories,
         Err(OpenError::Unsafe(reason)) => return Ok(process.refuse_start(reason)),
-        Err(OpenError::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+        Err(OpenError::Unusable(message)) => return Err(StartError { exit_code: exit::DIRECTORY, message }),
     };
     process.serve(Entrance::new(listeners), directories, None, |_| {}).map(|(exit_code, _)| exit_code)
 }

@@ -23,7 +23,7 @@ mod not_built_in {
             address: &str,
             _: impl Fn(Vec<Completion>) + Send + Sync + 'static,
         ) -> Result<Store, String> {
-            Err(refusal(address))
+            Err(error(address))
         }
 
         pub(crate) fn submit(&self, _: Vec<(EffectId, Effect)>) {
@@ -39,18 +39,18 @@ mod not_built_in {
     }
 
     pub(crate) fn check(address: &str) -> Result<Checked, String> {
-        Err(refusal(address))
+        Err(error(address))
     }
 
     pub(crate) fn measure_puts(address: &str, _: usize, _: Duration) -> Result<Vec<Duration>, String> {
-        Err(refusal(address))
+        Err(error(address))
     }
 
     pub(crate) fn remove_all(address: &str) -> Result<(), String> {
-        Err(refusal(address))
+        Err(error(address))
     }
 
-    fn refusal(address: &str) -> String {
+    fn error(address: &str) -> String {
         format!(
             "{address} is an object store, and this program was built without them; build it again with cargo install --path realfs --features store"
         )

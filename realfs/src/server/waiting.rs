@@ -38,7 +38,7 @@ impl Waiting {
         self.period < self.alone_from
     }
 
-    pub(super) fn note_client(&mut self, client: ConnectionId) {
+    pub(super) fn record_client(&mut self, client: ConnectionId) {
         if self.last_client.replace(client).is_some_and(|last| last != client) {
             self.alone_from = self.period + SHARED_PERIODS;
         }
@@ -79,12 +79,12 @@ mod tests {
     #[test]
     fn a_client_is_alone_when_no_other_has_sent_for_a_while() {
         let mut waiting = Waiting::default();
-        waiting.note_client(ConnectionId(1));
-        waiting.note_client(ConnectionId(1));
+        waiting.record_client(ConnectionId(1));
+        waiting.record_client(ConnectionId(1));
         assert!(!waiting.has_several_clients());
-        waiting.note_client(ConnectionId(2));
+        waiting.record_client(ConnectionId(2));
         waiting.advance((SHARED_PERIODS - 1) * PERIOD_NS);
-        waiting.note_client(ConnectionId(2));
+        waiting.record_client(ConnectionId(2));
         assert!(waiting.has_several_clients());
         waiting.advance(SHARED_PERIODS * PERIOD_NS);
         assert!(!waiting.has_several_clients());

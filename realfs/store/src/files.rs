@@ -222,7 +222,7 @@ impl Files {
     /// Notes a change from this position on. `filled` makes the new [`Version::filled`] of the old one.
     ///
     /// Call it before any `await` that follows the change, or the store could keep one without the other.
-    fn note_change(&mut self, number: u64, position: u64, filled: impl FnOnce(u64) -> u64) {
+    fn record_change(&mut self, number: u64, position: u64, filled: impl FnOnce(u64) -> u64) {
         let (Some(series), Some(file)) = (&mut self.series, self.files.get_mut(&number)) else { return };
         let filled = filled(file.version.map_or(0, |version| version.filled));
         let version = series.next_version(file.version, position, filled);
@@ -344,7 +344,7 @@ impl Files {
                 self.files.insert(number, File { names: 1, hashing: Some(Hashing::begin(0)), ..File::default() });
                 self.open.insert(file, number);
                 self.changes.put(key(b'f', number, &[]), 0u64.to_be_bytes().to_vec());
-                self.note_change(number, 0, |_| 0);
+                self.record_change(number, 0, |_| 0);
             }
             Effect::Link { from, to } => {
                 let entry = self.find(&from)?.filter(|entry| !entry.is_dir).ok_or_else(|| missing(&from))?;
@@ -372,7 +372,7 @@ impl Files {
             Effect::Write { file, position, bytes } => {
                 let number = self.opened(file)?;
                 self.put(number, position, &bytes).await?;
-                self.note_change(number, position, |filled| filled.max(position + bytes.len() as u64));
+                self.record_change(number, position, |filled| filled.max(position + bytes.len() as u64));
             }
             Effect::Reserve { file, position, length } => {
                 let number = self.opened(file)?;
@@ -386,12 +386,12 @@ impl Files {
                     of.length = end;
                     self.changes.put(key(b'f', number, &[]), end.to_be_bytes().to_vec());
                 }
-                self.note_change(number, position, |filled| filled);
+                self.record_change(number, position, |filled| filled);
             }
             Effect::Truncate { file, length } => {
                 let number = self.opened(file)?;
                 self.truncate(number, length).await?;
-                self.note_change(number, length, |filled| filled.min(length));
+                self.record_change(number, length, |filled| filled.min(length));
             }
             Effect::DropCache { .. } => {}
             other => return Err(failed(IoErrorKind::Other, format!("a store can't do this: {other:?}"))),

@@ -114,7 +114,7 @@ impl Objects {
         self.gate.pass()
     }
 
-    fn note_stored(&self, location: &Path) {
+    fn record_stored(&self, location: &Path) {
         if let Some(number) = number_of(location).filter(|_| is_in(location, WAL)) {
             self.gate.last_wal.fetch_max(number, Ordering::AcqRel);
         }
@@ -138,7 +138,7 @@ impl ObjectStore for Objects {
             self.before_put(location).await?;
             let error = match self.inner.put_opts(location, payload.clone(), options.clone()).await {
                 Ok(stored) => {
-                    self.note_stored(location);
+                    self.record_stored(location);
                     return Ok(stored);
                 }
                 Err(error) => error,
@@ -146,7 +146,7 @@ impl ObjectStore for Objects {
             let is_taken = matches!(error, Error::AlreadyExists { .. });
             // The object can be an earlier attempt's. Then the put counts, so the audit must look for it too.
             if (is_conflict(&error) || (is_taken && is_in(location, WAL))) && self.exists(location).await? {
-                self.note_stored(location);
+                self.record_stored(location);
                 return Err(explain(self.backend, error));
             }
             if !is_conflict(&error) {

@@ -49,16 +49,16 @@ pub(crate) fn parse_receipt(rest: &[u8], requested: Level) -> Option<Receipt> {
     Some(receipt)
 }
 
-/// Reads `<number> <level>`. `asked` is the level that the request named.
-pub(crate) fn number_and_level(text: &[u8], asked: Level) -> Option<(u64, Level)> {
-    Some((first_number(text)?, parse_level(words(text).nth(1)?, asked)?))
+/// Reads `<number> <level>`. `requested` is the level that the request named.
+pub(crate) fn number_and_level(text: &[u8], requested: Level) -> Option<(u64, Level)> {
+    Some((first_number(text)?, parse_level(words(text).nth(1)?, requested)?))
 }
 
-/// Reads a level. `asked`: the one that the request named. A newer broker may have more, and succeeds only if at least that was reached.
-pub(crate) fn parse_level(word: &[u8], asked: Level) -> Option<Level> {
+/// Reads a level. `requested`: the one that the request named. A newer broker may have more, and succeeds only if at least that was reached.
+pub(crate) fn parse_level(word: &[u8], requested: Level) -> Option<Level> {
     let known = Level::ALL.into_iter().find(|level| level.as_str().as_bytes() == word);
     let could_be_a_level = !word.is_empty() && word.iter().all(|byte| byte.is_ascii_uppercase() || *byte == b'_');
-    known.or(could_be_a_level.then_some(asked.least()))
+    known.or(could_be_a_level.then_some(requested.least()))
 }
 
 /// Reads a reply that begins with `start` from a line without its end. `parse` is given what follows `start`.

@@ -34,7 +34,7 @@ impl Runs {
         is_new.then(|| Run { runs: self, job })
     }
 
-    pub(super) fn note_hung(&self) -> HungRun<'_> {
+    pub(super) fn record_hung(&self) -> HungRun<'_> {
         HungRun { runs: self, number: self.hung.fetch_add(1, Ordering::Relaxed) + 1 }
     }
 

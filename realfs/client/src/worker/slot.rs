@@ -124,7 +124,7 @@ impl<'a, P: Policy> Slot<'a, P> {
         let (plan, origin, offset) = (self.plan, lease.origin().clone(), lease.offset());
         let report = |notice| (plan.report)(&origin.locate(notice));
         let is_lost = Arc::new(AtomicBool::new(false));
-        let note_loss = |error: Error| {
+        let record_loss = |error: Error| {
             is_lost.store(true, Ordering::Relaxed);
             // The broker's clock began to run a little earlier.
             let is_late = deadline.is_some_and(|at| Instant::now() + AFTER_TIMEOUT >= at);
@@ -141,7 +141,7 @@ impl<'a, P: Policy> Slot<'a, P> {
                 let _running = (run, running);
                 self.policy.handle(job, &is_lost)
             });
-            let kept = Self::keep_lease(&mut self.client, plan, &mut lease, deadline, &ended).map_err(note_loss);
+            let kept = Self::keep_lease(&mut self.client, plan, &mut lease, deadline, &ended).map_err(record_loss);
             if kept.is_err() {
                 Self::await_handler(&mut self.client, plan, &mut lease, &ended);
             }
@@ -162,7 +162,7 @@ impl<'a, P: Policy> Slot<'a, P> {
                 confirmed => confirmed.map(|()| Settled::Confirmed),
             },
         };
-        let settled = settled.unwrap_or_else(|error| note_loss(error).map_or(Settled::TimedOut, Settled::Unrecorded));
+        let settled = settled.unwrap_or_else(|error| record_loss(error).map_or(Settled::TimedOut, Settled::Unrecorded));
         // The worker may get the job again now. Without this request, that takes a few seconds.
         if is_lost.load(Ordering::Relaxed) && self.client.is_ready() {
             let _ = lease.tell_busy(&mut self.client, 0, false);
@@ -175,7 +175,7 @@ impl<'a, P: Policy> Slot<'a, P> {
     fn await_handler(client: &mut Client, plan: &Plan, lease: &mut Lease<'_>, ended: &Receiver<()>) {
         let (mut hung, mut has_told_of_stop) = (None, false);
         while ended.recv_timeout(BUSY_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            if hung.is_none() && hung.insert(plan.runs.note_hung()).number == plan.slots {
+            if hung.is_none() && hung.insert(plan.runs.record_hung()).number == plan.slots {
                 (plan.report)(&Notice::Stuck { slots: plan.slots });
             }
             if plan.stopper.is_stopped() && !std::mem::replace(&mut has_told_of_stop, true) {

@@ -161,7 +161,7 @@ impl Args {
             ("--start", self.start),
         ];
         let other = others.into_iter().find_map(|(flag, is_given)| is_given.then_some(flag));
-        let sentence = match other {
+        let message = match other {
             Some(other) if self.mixed => format!("--mixed and {other} are different measurements; leave one out"),
             Some(other) if !self.topics.is_empty() => format!("{other} chooses its own topics; leave --topics out"),
             _ if self.mixed && self.address.is_some() => "--mixed starts its own broker; leave --address out".into(),
@@ -174,7 +174,7 @@ impl Args {
                 None => return Ok(()),
             },
         };
-        Err(Failure::Usage(sentence))
+        Err(Failure::Usage(message))
     }
 
     /// The largest message that a broker must accept.

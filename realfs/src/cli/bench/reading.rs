@@ -193,10 +193,10 @@ impl Reading {
         let begun = Instant::now();
         while next < self.end {
             interrupt.check()?;
-            let asked = Instant::now();
+            let requested = Instant::now();
             let max = FETCH_MESSAGES.min(self.end - next);
             let batch = self.client.fetch(self.topic, &group, max, 0, false)?;
-            case.latency.saturating_record(asked.elapsed().as_nanos() as u64);
+            case.latency.saturating_record(requested.elapsed().as_nanos() as u64);
             let before = next;
             for delivered in batch.iter() {
                 if let Delivered::Message(message) = delivered {
@@ -227,9 +227,9 @@ impl Reading {
             let begun = Instant::now();
             for &offset in &self.raw_requests {
                 interrupt.check()?;
-                let asked = Instant::now();
+                let requested = Instant::now();
                 bytes += self.client.read_raw(self.topic, offset, RAW_BYTES)?.bytes.len() as u64;
-                case.latency.saturating_record(asked.elapsed().as_nanos() as u64);
+                case.latency.saturating_record(requested.elapsed().as_nanos() as u64);
             }
             case.add(self.raw_messages, bytes, begun.elapsed(), bytes == self.raw_bytes, Some(raw_rate));
         }

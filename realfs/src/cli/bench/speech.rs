@@ -34,12 +34,12 @@ impl Protocol {
     }
 
     /// Takes the next reply to a publish, if it has come completely.
-    pub(super) fn next_reply(self, inbox: &mut Inbox, asked: Level) -> Option<Result<(u64, Level), Error>> {
+    pub(super) fn next_reply(self, inbox: &mut Inbox, requested: Level) -> Option<Result<(u64, Level), Error>> {
         let (reply, length) = match self {
             Protocol::Line => {
                 let end = inbox.line()?;
                 (
-                    publish_reply(&inbox.unused()[..end], asked)
+                    publish_reply(&inbox.unused()[..end], requested)
                         .map(|receipt| (receipt.position.offset, receipt.level)),
                     end + 1,
                 )

@@ -41,7 +41,7 @@ pub(super) fn consume(
     let mut consumers = Vec::new();
     for (id, socket) in sockets.into_iter().enumerate() {
         socket.register(&poll, id)?;
-        consumers.push(Consumer { socket, asked: VecDeque::new(), parser: BatchParser::default() });
+        consumers.push(Consumer { socket, requested: VecDeque::new(), parser: BatchParser::default() });
     }
     let (base, each) = (offsets.start, offsets.end - offsets.start);
     let left = each as usize * partitions as usize;
@@ -51,13 +51,13 @@ pub(super) fn consume(
     for consumer in &mut consumers {
         if partitions > 1 {
             consumer.socket.outbox.extend_from_slice(b"ENABLE partitions\n");
-            consumer.asked.push_back(PendingRequest::Enable);
+            consumer.requested.push_back(PendingRequest::Enable);
         }
         consumer.reserve(&run);
         consumer.socket.write()?;
     }
     let mut events = Events::with_capacity(1024);
-    while consumers.iter().any(|consumer| !consumer.asked.is_empty()) {
+    while consumers.iter().any(|consumer| !consumer.requested.is_empty()) {
         sleep(&mut poll, &mut events)?;
         interrupt.check()?;
         for event in &events {
@@ -106,7 +106,7 @@ enum PendingRequest {
 
 struct Consumer {
     socket: Socket,
-    asked: VecDeque<PendingRequest>,
+    requested: VecDeque<PendingRequest>,
     parser: BatchParser,
 }
 
@@ -115,18 +115,18 @@ impl Consumer {
         let [max, wait, lease] = [run.in_flight as u64, WAIT_MS, LEASE_MS].map(Word::Number);
         let words = [Word::Text(QUEUE), max, wait, lease];
         encode_request(&mut self.socket.outbox, "RESERVE", Some(run.topic), &words).expect("the names are valid");
-        self.asked.push_back(PendingRequest::Reserve);
+        self.requested.push_back(PendingRequest::Reserve);
     }
 
     fn take_replies(&mut self, run: &mut WorkerRun<'_>, now: Instant) -> Result<(), Failure> {
         loop {
-            match self.asked.front() {
+            match self.requested.front() {
                 None => return Ok(()),
                 Some(PendingRequest::Enable) => {
                     let Some(end) = self.socket.inbox.line() else { return Ok(()) };
                     expect_reply(&self.socket.inbox.unused()[..end], "ENABLED partitions", |_| Some(()))?;
                     self.socket.inbox.consume(end + 1);
-                    self.asked.pop_front();
+                    self.requested.pop_front();
                 }
                 Some(PendingRequest::Confirm(sent)) => {
                     let Some(end) = self.socket.inbox.line() else { return Ok(()) };
@@ -135,7 +135,7 @@ impl Consumer {
                     run.latency.saturating_record((now - *sent).as_nanos() as u64);
                     run.last_confirmed = now;
                     self.socket.inbox.consume(end + 1);
-                    self.asked.pop_front();
+                    self.requested.pop_front();
                 }
                 Some(PendingRequest::Reserve) => {
                     let unused = self.socket.inbox.unused();
@@ -144,7 +144,7 @@ impl Consumer {
                         Progress::Refused(error, _) => return Err(Error::Broker(error).into()),
                         Progress::Whole(size) => size,
                     };
-                    self.asked.pop_front();
+                    self.requested.pop_front();
                     let out = &mut self.socket.outbox;
                     for delivered in self.parser.batch(unused).iter() {
                         let Delivered::Message(message) = delivered else {
@@ -163,7 +163,7 @@ impl Consumer {
                         let words =
                             [Word::Text(QUEUE), position.as_deref().map_or(Word::Number(message.offset), Word::Text)];
                         encode_request(out, "CONFIRM", Some(run.topic), &words).expect("the names are valid");
-                        self.asked.push_back(PendingRequest::Confirm(now));
+                        self.requested.push_back(PendingRequest::Confirm(now));
                     }
                     self.socket.inbox.consume(size);
                     self.parser.clear();

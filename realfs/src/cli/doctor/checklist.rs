@@ -48,8 +48,8 @@ pub(super) fn check(data: &Path, backups: Option<&Path>) -> Checklist {
         Err(_) => return Checklist::NoBroker,
     };
     let options = Options { start_timeout: Duration::ZERO, features: Features::SingleLogs, ..Options::default() };
-    let asked = Client::over(stream, "the broker", options).and_then(|client| ask(client, data, backups));
-    asked.unwrap_or_else(|error| Checklist::NotChecked(escape::text(error.to_string())))
+    let requested = Client::over(stream, "the broker", options).and_then(|client| ask(client, data, backups));
+    requested.unwrap_or_else(|error| Checklist::NotChecked(escape::text(error.to_string())))
 }
 
 fn ask(mut client: Client, data: &Path, backups: Option<&Path>) -> Result<Checklist, Error> {
@@ -171,8 +171,8 @@ fn jobs(client: &mut Client, metrics: &Metrics, owners: &Owners) -> Result<Resul
             Err(Error::Broker(_)) => continue,
             Err(error) => return Err(error),
         };
-        let is_on = |wanted: &str| {
-            settings.iter().any(|(name, value)| name == wanted && value.parse().is_ok_and(|number: u64| number > 0))
+        let is_on = |requested: &str| {
+            settings.iter().any(|(name, value)| name == requested && value.parse().is_ok_and(|number: u64| number > 0))
         };
         let shown = format!("{name} of {}", owners.topic_of(log));
         if !is_on("timeout-ms") {

@@ -190,10 +190,10 @@ fn open_to_others(facts: &Facts) -> Option<Warning> {
 }
 
 fn few_clients(facts: &Facts) -> Option<Warning> {
-    let wanted = u64::from(Config::default().connections_max);
-    (facts.clients < wanted).then(|| {
+    let requested = u64::from(Config::default().connections_max);
+    (facts.clients < requested).then(|| {
         let problem = format!(
-            "The limit of open files is enough for {} clients at the same time, instead of {wanted}.",
+            "The limit of open files is enough for {} clients at the same time, instead of {requested}.",
             facts.clients
         );
         advice("few_open_files", problem, "Raise it: LimitNOFILE= in systemd, or ulimit -n.")

@@ -1,7 +1,7 @@
-//! Reads the messages of a topic from its files, also behind damage.
+//! Reads the messages of a topic from its files, also after damage.
 //!
 //! What counts as damage is what a start of the broker refuses. A torn tail is none: after the last forced message a crash can
-//! leave anything, and the next start cuts it off. Whole messages behind a torn tail were never acknowledged `DURABLE`.
+//! leave anything, and the next start cuts it off. Whole messages after a torn tail were never acknowledged `DURABLE`.
 //!
 //! The commit log has the newest messages, also some that the files lack or that are damaged there.
 //!
@@ -35,7 +35,7 @@ const BLOCK: usize = 4096;
 pub(super) enum LogItem<'a> {
     /// A message of the log.
     Message { offset: u64, message: Message<'a> },
-    /// A whole message behind a torn tail. The next start removes it, and gives its offset to another message.
+    /// A whole message after a torn tail. The next start removes it, and gives its offset to another message.
     BehindTail { offset: u64, message: Message<'a> },
     /// The messages of these offsets were removed, or a power loss took them before they were durable.
     Gap { first: u64, next: u64 },
@@ -90,11 +90,11 @@ impl Range {
     /// Whether a message is wanted. `Break`: neither it nor a later one. Must be called for the messages in the order of their offsets.
     fn wants(&mut self, offset: u64, time_ms: i64) -> ControlFlow<(), bool> {
         let is_reached = |place: &mut SeekTo| {
-            // A time means the first message with this time or a later one. The clock may have been set back behind it.
-            if matches!(place, SeekTo::TimeMs(wanted) if time_ms >= *wanted) {
+            // A time means the first message with this time or a later one. The clock may have been set back later.
+            if matches!(place, SeekTo::TimeMs(requested) if time_ms >= *requested) {
                 *place = single_log::at_offset(offset);
             }
-            matches!(place, SeekTo::Position(Position { offset: wanted, .. }) if offset >= *wanted)
+            matches!(place, SeekTo::Position(Position { offset: requested, .. }) if offset >= *requested)
         };
         let begun = is_reached(&mut self.from);
         if is_reached(&mut self.to) { Break(()) } else { Continue(begun) }
@@ -258,7 +258,7 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    /// Continues behind the last segment.
+    /// Continues after the last segment.
     fn end(&mut self) -> Result<(), Failure> {
         let file = layout::segment(&self.topic.dir, self.topic.bases.last().copied().unwrap_or(self.topic.start));
         let place = DamageLocation { file: &file, position: 0, bytes: 0, reason: BELOW_COMMIT_LOG };
@@ -325,7 +325,7 @@ impl Walk<'_> {
         let mut proven_line = None;
         file.walk(&mut |piece| {
             match piece {
-                // A crash during a start can leave frames here that are in the next segment too, and the torn tail behind them.
+                // A crash during a start can leave frames here that are in the next segment too, and the torn tail after them.
                 Piece::Frame { frame: Frame { offset, .. }, .. }
                 | Piece::Unreadable(Unreadable { begin: search::FramePosition { offset, .. }, .. })
                     if next_base.is_some_and(|next_base| offset >= next_base) =>
@@ -610,7 +610,7 @@ mod tests {
     #[test]
     fn a_time_is_the_first_message_with_it_even_if_the_clock_was_set_back() {
         let times = [10, 20, 30, 15, 40, 50];
-        let wanted = |from, to| {
+        let requested = |from, to| {
             let mut range = Range::new(from, to);
             let mut found = Vec::new();
             for (offset, time_ms) in (0..).zip(times) {
@@ -622,9 +622,9 @@ mod tests {
             }
             found
         };
-        assert_eq!(wanted(SeekTo::Start, SeekTo::End), [0, 1, 2, 3, 4, 5]);
-        assert_eq!(wanted(SeekTo::TimeMs(20), SeekTo::TimeMs(40)), [1, 2, 3]);
-        assert_eq!(wanted(single_log::at_offset(4), single_log::at_offset(5)), [4]);
-        assert!(wanted(SeekTo::End, SeekTo::End).is_empty());
+        assert_eq!(requested(SeekTo::Start, SeekTo::End), [0, 1, 2, 3, 4, 5]);
+        assert_eq!(requested(SeekTo::TimeMs(20), SeekTo::TimeMs(40)), [1, 2, 3]);
+        assert_eq!(requested(single_log::at_offset(4), single_log::at_offset(5)), [4]);
+        assert!(requested(SeekTo::End, SeekTo::End).is_empty());
     }
 }

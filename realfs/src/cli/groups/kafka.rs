@@ -3,8 +3,8 @@
 use super::super::connection::Connection;
 use super::super::escape;
 use super::super::failure::{Failure, say};
-use super::super::shown::Shown;
 use super::super::table::Table;
+use super::super::view::ViewArgs;
 use plimsoll_client::{KAFKA_GROUP_PREFIX, KafkaGroup, KafkaMember};
 use serde_json::{Value, json};
 use std::io::Write;
@@ -15,12 +15,12 @@ pub(super) fn name(text: &str) -> Result<String, &'static str> {
     name.map(str::to_owned).ok_or("a Kafka group is written 'kafka:GROUP', and a topic '@TOPIC'")
 }
 
-pub(super) fn shown_name(group: &str) -> String {
+pub(super) fn display_name(group: &str) -> String {
     format!("{KAFKA_GROUP_PREFIX}{group}")
 }
 
 pub(super) fn delete(connection: &Connection, group: &str, is_confirmed: bool) -> Result<(), Failure> {
-    let name = shown_name(group);
+    let name = display_name(group);
     if !is_confirmed {
         let message = format!("this deletes the committed offsets of group {name} in all topics; confirm with --yes");
         return Err(Failure::Usage(message));
@@ -29,8 +29,8 @@ pub(super) fn delete(connection: &Connection, group: &str, is_confirmed: bool) -
     say(format_args!("deleted group {name}"))
 }
 
-pub(super) fn list(groups: &[KafkaGroup], shown: &Shown, out: &mut dyn Write) -> Result<(), Failure> {
-    if shown.json {
+pub(super) fn list(groups: &[KafkaGroup], view: &ViewArgs, out: &mut dyn Write) -> Result<(), Failure> {
+    if view.json {
         return Ok(writeln!(out, "{}", escape::json(&groups.iter().map(object).collect::<Value>()))?);
     }
     let mut table = Table::new(&["group", "state", "assignor", "members", "lag", "topics"]);
@@ -38,7 +38,7 @@ pub(super) fn list(groups: &[KafkaGroup], shown: &Shown, out: &mut dyn Write) ->
         let mut topics: Vec<&str> = group.offsets.iter().map(|offset| &offset.topic[..]).collect();
         topics.dedup();
         table.row([
-            shown_name(&group.name),
+            display_name(&group.name),
             group.state.clone(),
             cell(Some(&group.protocol)),
             group.members.len().to_string(),
@@ -50,12 +50,12 @@ pub(super) fn list(groups: &[KafkaGroup], shown: &Shown, out: &mut dyn Write) ->
 }
 
 /// Prints the group, its members and its offsets.
-pub(super) fn describe(group: &KafkaGroup, shown: &Shown, out: &mut dyn Write) -> Result<(), Failure> {
-    list(std::slice::from_ref(group), shown, out)?;
-    if shown.json {
+pub(super) fn describe(group: &KafkaGroup, view: &ViewArgs, out: &mut dyn Write) -> Result<(), Failure> {
+    list(std::slice::from_ref(group), view, out)?;
+    if view.json {
         return Ok(());
     }
-    let id_cell = |id: Option<&str>| cell(if shown.wide { id } else { id.map(short_id) });
+    let id_cell = |id: Option<&str>| cell(if view.wide { id } else { id.map(short_id) });
     if !group.members.is_empty() {
         let mut table = Table::new(&["member", "host", "partitions"]);
         for member in &group.members {
@@ -121,7 +121,7 @@ fn object(group: &KafkaGroup) -> Value {
         }));
     }
     json!({
-        "group": shown_name(&group.name),
+        "group": display_name(&group.name),
         "state": group.state,
         "assignor": group.protocol,
         "lag": group.lag,

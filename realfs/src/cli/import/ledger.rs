@@ -33,7 +33,7 @@ pub(super) struct Ledger {
     /// The whole topic was purged at some time, so what lies before its start is wanted again.
     pub(super) is_refill: bool,
     /// Why the broker has refused to read or to write it. The import goes on without it then.
-    pub(super) refusal: Option<Error>,
+    pub(super) error: Option<Error>,
 }
 
 impl Ledger {
@@ -43,7 +43,7 @@ impl Ledger {
         let mut ledger = Ledger { key, ..Ledger::default() };
         match ledger.read_records(client) {
             Err(error) if error.is(Code::NoTopic) => {}
-            result => ledger.note_refusal(result)?,
+            result => ledger.record_error(result)?,
         }
         // Who has purged the whole topic wants it filled again, also if that takes several attempts.
         let is_purged = logs.iter().all(|log| log.start == log.next);
@@ -51,7 +51,7 @@ impl Ledger {
         if is_purged && !ledger.earlier.is_empty() {
             ledger.earlier.clear();
             let written = ledger.write_record(client, RESET);
-            ledger.note_refusal(written)?;
+            ledger.record_error(written)?;
         }
         Ok(ledger)
     }
@@ -110,11 +110,11 @@ impl Ledger {
 
     pub(super) fn write(&mut self, client: &mut Client) -> Result<(), Error> {
         let unwritten = std::mem::take(&mut self.unwritten);
-        if unwritten.is_empty() || self.refusal.is_some() {
+        if unwritten.is_empty() || self.error.is_some() {
             return Ok(());
         }
         let written = self.write_record(client, unwritten.as_flattened());
-        self.note_refusal(written)
+        self.record_error(written)
     }
 
     fn write_record(&mut self, client: &mut Client, value: &[u8]) -> Result<(), Error> {
@@ -131,9 +131,9 @@ impl Ledger {
         client.publish(TOPIC, Level::Durable, &record).map(drop)
     }
 
-    fn note_refusal(&mut self, result: Result<(), Error>) -> Result<(), Error> {
+    fn record_error(&mut self, result: Result<(), Error>) -> Result<(), Error> {
         match result {
-            Err(error @ Error::Broker(_)) => self.refusal = Some(error),
+            Err(error @ Error::Broker(_)) => self.error = Some(error),
             other => other?,
         }
         Ok(())

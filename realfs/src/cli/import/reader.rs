@@ -123,9 +123,9 @@ impl Reader {
                 replicated if replicated.unwrap_or(0) >= end => return Ok(()),
                 Some(_) if Instant::now() < deadline => self.pause("waiting for the copies"),
                 _ => {
-                    let sentence =
+                    let message =
                         "the messages are not REPLICATED, because the broker has too few copies; keep their source";
-                    return Err(Failure::Refused(sentence.into()));
+                    return Err(Failure::Refused(message.into()));
                 }
             }
         }

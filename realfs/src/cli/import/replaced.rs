@@ -60,7 +60,8 @@ impl CompactedKeys {
     /// `None`: the topic is not compacted.
     pub(super) fn of(client: &mut Client, topic: &str) -> Result<Option<CompactedKeys>, Error> {
         let settings = client.settings(topic)?;
-        let value = |wanted: &str| settings.iter().find(|(name, ..)| name == wanted).map(|(_, value, _)| &value[..]);
+        let value =
+            |requested: &str| settings.iter().find(|(name, ..)| name == requested).map(|(_, value, _)| &value[..]);
         if value("compact").is_none_or(|compact| compact == "no") {
             return Ok(None);
         }
@@ -106,7 +107,7 @@ impl CompactedKeys {
     }
 
     /// Takes note of a line that an earlier import has recorded, and that the topic no longer has.
-    pub(super) fn note_removed(
+    pub(super) fn record_removed(
         &mut self,
         reader: &mut Reader,
         logs: &[TopicStatus],

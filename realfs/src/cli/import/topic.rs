@@ -140,7 +140,7 @@ impl Topic {
     /// Whether compaction has replaced the message of a line that the topic lacks. If so, it is counted.
     pub(super) fn has_replaced(&mut self, line: &Line) -> Result<bool, Failure> {
         let ledger = self.ledger_of(line);
-        let is_ledger_refused = ledger.is_some_and(|ledger| ledger.refusal.is_some());
+        let is_ledger_refused = ledger.is_some_and(|ledger| ledger.error.is_some());
         let Some(origin) = self.first_origin(line) else { return Ok(false) };
         let is_recorded = ledger.is_some_and(|ledger| ledger.has(line, origin));
         let Some(compacted) = &mut self.compacted else { return Ok(false) };
@@ -151,7 +151,7 @@ impl Topic {
         let is_replaced = if self.overwrites {
             false
         } else if is_recorded {
-            compacted.note_removed(&mut self.reader, &self.logs, line)?;
+            compacted.record_removed(&mut self.reader, &self.logs, line)?;
             true
         } else if compacted.has_replaced(&mut self.reader, &self.logs, line, origin)? {
             !self.is_of_new_source(line)
@@ -209,7 +209,7 @@ impl Topic {
                 self.count_stored(&sent, position);
             }
         }
-        self.summary.unrecorded = self.ledger.and_then(|ledger| ledger.refusal);
+        self.summary.unrecorded = self.ledger.and_then(|ledger| ledger.error);
         let told = self.reader.publisher.summary();
         (Summary { level: told.level, unknown: told.unknown, refused_label: told.refused_label, ..self.summary }, error)
     }

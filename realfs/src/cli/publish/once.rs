@@ -92,9 +92,9 @@ impl StoredLines {
     }
 
     /// The stored lines are durable, but an earlier run may have failed to replicate them.
-    pub(super) fn await_level(&mut self, client: &mut Client, asked: Level) -> Result<(), Failure> {
+    pub(super) fn await_level(&mut self, client: &mut Client, requested: Level) -> Result<(), Failure> {
         if self.skipped.count > 0 {
-            self.skipped.level = Some(if asked > Level::Durable { client.force(asked)? } else { asked });
+            self.skipped.level = Some(if requested > Level::Durable { client.force(requested)? } else { requested });
         }
         Ok(())
     }

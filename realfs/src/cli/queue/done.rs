@@ -2,8 +2,8 @@
 
 use super::super::failure::{Failure, complain};
 use super::super::place::TopicAddress;
-use super::super::shown::Shown;
 use super::super::table::{Column, Table, When};
+use super::super::view::ViewArgs;
 use super::super::{escape, hints, partitions, time};
 use super::ids::WithId;
 use super::paging::{Entry, job_column};
@@ -24,7 +24,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     max: u64,
     #[command(flatten)]
-    shown: Shown,
+    view: ViewArgs,
     #[command(flatten)]
     at: TopicAddress,
 }
@@ -51,7 +51,7 @@ impl Entry for DoneJob {
     }
 }
 
-pub(super) fn list(Args { group, max, shown, at }: &Args) -> Result<(), Failure> {
+pub(super) fn list(Args { group, max, view, at }: &Args) -> Result<(), Failure> {
     let columns: [Column<WithId<DoneJob>>; 6] = [
         job_column(),
         ("done", When::Always, |job| time::show(job.at_ms)),
@@ -60,7 +60,7 @@ pub(super) fn list(Args { group, max, shown, at }: &Args) -> Result<(), Failure>
         ("worker", When::Always, |job| text(job.worker.clone())),
         WithId::COLUMN,
     ];
-    shown.print("queue done", at.connection.connect()?, |client, out| {
+    view.print("queue done", at.connection.connect()?, |client, out| {
         let done = client.done(&at.topic, group, *max).inspect_err(|_| {
             hints::tell_of_queues_elsewhere(client, "queue done", &at.topic, Some(group));
         })?;
@@ -71,12 +71,12 @@ pub(super) fn list(Args { group, max, shown, at }: &Args) -> Result<(), Failure>
             rows.extend(WithId::ask(client, log, own.cloned().collect())?);
         }
         rows.sort_by_key(|job| Reverse(job.at_ms));
-        if rows.is_empty() && !shown.json {
+        if rows.is_empty() && !view.json {
             complain("queue done", "none is known since the broker's start; `plimsoll job` tells of earlier jobs");
         }
-        match shown.json {
+        match view.json {
             true => writeln!(out, "{}", escape::json(&rows.iter().map(Entry::object).collect::<Value>()))?,
-            false => Table::of(&columns, &rows, shown.wide).print(out)?,
+            false => Table::of(&columns, &rows, view.wide).print(out)?,
         }
         Ok(())
     })

@@ -116,10 +116,10 @@ fn cut_for_preview(value: &mut Vec<u8>) {
 }
 
 pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure> {
-    paging.shown.print("queue failed", paging.at.connection.connect()?, |client, out| {
+    paging.view.print("queue failed", paging.at.connection.connect()?, |client, out| {
         let sources = Source::all(client, &paging.at.topic)?;
         let mut columns = COLUMNS.to_vec();
-        if !paging.shown.wide {
+        if !paging.view.wide {
             columns[COLUMNS.len() - 1].2 = |letter| text(letter.noted("error").as_deref().map(brief));
         }
         if sources.len() > 1 {
@@ -135,7 +135,7 @@ pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure
         paging.print(out, filter.group.as_deref().unwrap_or("*"), &columns, &logs, |log, from, max| {
             let source = sources.iter().find(|source| source.name == log.name).expect("each log is of a source");
             let mut letters = source.failed(client, &filter.which(), from, max)?;
-            if !paging.shown.json {
+            if !paging.view.json {
                 letters.iter_mut().for_each(|letter| cut_for_preview(&mut letter.value));
             }
             is_empty &= letters.is_empty();
@@ -200,7 +200,7 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         }
         jobs.extend(found);
     }
-    let asked = (BTreeSet::from_iter(&jobs).len() + BTreeSet::from_iter(&letters).len()) as u64;
+    let requested = (BTreeSet::from_iter(&jobs).len() + BTreeSet::from_iter(&letters).len()) as u64;
     if !letters.is_empty()
         && !args.letters
         && let Some(ambiguity) = find_ambiguity(&mut client, &args.at.topic, &which, &letters)?
@@ -209,7 +209,7 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         return Err(Failure::Refused(format!("nothing was {done}: {ambiguity}; {advice}")));
     }
     jobs.extend(single_log::positions(&letters));
-    let only = (asked > 0).then_some(jobs.as_slice());
+    let only = (requested > 0).then_some(jobs.as_slice());
     let count = if retries { client.retry(topic, &which, only)? } else { client.discard(topic, &which, only)? };
     match args.json {
         true => say(json!({ done: count }))?,
@@ -218,12 +218,12 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
     if count == 0 {
         hints::tell_if_without_queues(&mut client, verb, &args.at.topic);
     }
-    if retries && asked == 0 && which.queue.is_none() {
+    if retries && requested == 0 && which.queue.is_none() {
         hints::tell_of_letters_without_queue(&mut client, verb, &args.at.topic, &which);
     }
-    if count < asked {
+    if count < requested {
         let advice = "name jobs that `plimsoll queue failed` lists for this queue, by its first column";
-        return Err(Failure::Refused(format!("NOT {done}: {} of the {asked} named; {advice}", asked - count)));
+        return Err(Failure::Refused(format!("NOT {done}: {} of the {requested} named; {advice}", requested - count)));
     }
     Ok(())
 }

@@ -68,11 +68,11 @@ const QUEUES: [Column<Row>; 15] = [
 ];
 
 pub(super) fn list(args: &Args) -> Result<(), Failure> {
-    let Listing { all, shown, at } = &args.listing;
-    shown.print("queue list", at.connection.connect_to_logs()?, |client, out| {
+    let Listing { all, view, at } = &args.listing;
+    view.print("queue list", at.connection.connect_to_logs()?, |client, out| {
         let served = ServedLogs::ask(client, (!all).then_some(&at.topic))?;
         let logs = served.logs.as_slice();
-        let owners = match args.partitions || shown.json || logs == [at.topic.as_str()] {
+        let owners = match args.partitions || view.json || logs == [at.topic.as_str()] {
             true => Owners::default(),
             false => Owners::ask(client, logs.iter().map(String::as_str))?,
         };
@@ -91,11 +91,11 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
             hints::tell_of_queues_elsewhere(client, "queue list", &at.topic, None);
         }
         rows.iter().for_each(warn_of_trouble);
-        if shown.json {
+        if view.json {
             writeln!(out, "{}", escape::json(&rows.iter().map(object).collect::<Value>()))?;
         } else {
             let rows = merge_rows(rows, |row| (row.topic.clone(), row.queue.group.clone()), add);
-            let mut table = Table::of(&QUEUES, &rows, shown.wide);
+            let mut table = Table::of(&QUEUES, &rows, view.wide);
             let logs_of = |row: &Row| log_counts[row.topic.as_str()];
             if rows.iter().any(|row| logs_of(row) > 1) {
                 table.column("partitions", rows.iter().map(|row| format!("{} of {}", row.partitions, logs_of(row))));

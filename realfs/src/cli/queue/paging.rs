@@ -5,8 +5,8 @@ use super::super::failure::Failure;
 use super::super::partitions::Log;
 use super::super::place::TopicAddress;
 use super::super::positions::MessageName;
-use super::super::shown::Shown;
 use super::super::table::{Column, Table, When};
+use super::super::view::ViewArgs;
 use super::text;
 use plimsoll_client::{Code, Error, Position};
 use serde_json::Value;
@@ -22,7 +22,7 @@ pub(super) struct Paging {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     max: Option<u64>,
     #[command(flatten)]
-    pub(super) shown: Shown,
+    pub(super) view: ViewArgs,
     #[command(flatten)]
     pub(super) at: TopicAddress,
 }
@@ -66,7 +66,7 @@ impl Paging {
             entries => entries,
         };
         for_each(logs, self.from, self.max.unwrap_or(u64::MAX), page, |log, entry| {
-            if !self.shown.json {
+            if !self.view.json {
                 rows.push(entry);
                 return Ok(());
             }
@@ -78,9 +78,9 @@ impl Paging {
             Ok(write!(out, "{before}{}", escape::json(&object))?)
         })
         .map_err(|failure| name_topic(failure, &self.at.topic, queue, logs))?;
-        match self.shown.json {
+        match self.view.json {
             true => writeln!(out, "{}", if is_empty { "[]" } else { "]" })?,
-            false => Table::of(columns, &rows, self.shown.wide).print(out)?,
+            false => Table::of(columns, &rows, self.view.wide).print(out)?,
         }
         damage.map_or(Ok(()), |error| Err(error.into()))
     }

@@ -113,7 +113,7 @@ fn summary(args: &Args, tally: &Tally, has_failed: bool) -> Result<(), Failure> 
 }
 
 impl Args {
-    fn wanted(&self) -> LetterFilter {
+    fn requested(&self) -> LetterFilter {
         LetterFilter { group: self.group.clone(), key: self.key.clone(), text: None, max: self.max }
     }
 }
@@ -134,7 +134,7 @@ fn redrive(args: &Args, mut client: Client, tally: &mut Tally) -> Result<(), Fai
         }
         Ok(_) => Ok(()),
     };
-    letters::redrive(&mut client, &args.at.topic, &args.wanted(), tally, report)
+    letters::redrive(&mut client, &args.at.topic, &args.requested(), tally, report)
 }
 
 /// Lists the letters. It changes nothing.
@@ -145,7 +145,7 @@ fn show(args: &Args, mut client: Client, tally: &mut Tally) -> Result<(), Failur
         true => print_json(&mut out, letter, None),
         false => print_text(&mut out, letter, has_partitions),
     };
-    letters::list(&mut client, &args.at.topic, &args.wanted(), tally, tell)?;
+    letters::list(&mut client, &args.at.topic, &args.requested(), tally, tell)?;
     Ok(out.flush()?)
 }
 

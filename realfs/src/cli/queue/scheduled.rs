@@ -74,7 +74,7 @@ impl Entry for Waiting {
 }
 
 pub(super) fn list(ListArgs { group, paging }: &ListArgs) -> Result<(), Failure> {
-    paging.shown.print("queue scheduled", paging.at.connection.connect_to_logs()?, |client, out| {
+    paging.view.print("queue scheduled", paging.at.connection.connect_to_logs()?, |client, out| {
         let logs = partitions::logs(client, &paging.at.topic)?;
         let mut columns = COLUMNS;
         if needs_positions(&paging.at.topic, &logs) {

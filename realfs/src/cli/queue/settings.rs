@@ -119,8 +119,8 @@ impl clap::FromArgMatches for Flags {
         let given = QUEUE_SETTINGS.iter().filter_map(|row| matches.get_one::<Vec<NamedValue>>(row.flag));
         let named = Vec::from_iter(given.flatten().cloned());
         if named.iter().filter(|(row, _)| row.setting == QueueSetting::RatePeriodMs).count() > 1 {
-            let sentence = "--rate has a period already; leave out --rate-period\n";
-            return Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, sentence));
+            let message = "--rate has a period already; leave out --rate-period\n";
+            return Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, message));
         }
         Ok(Flags(named))
     }
@@ -174,8 +174,9 @@ fn create_in(
         Ok(false) | Err(_) => {}
     }
     let held = if words.is_empty() { Vec::new() } else { with_defaults(client.configure(topic, group, &[])?) };
-    let other = flags.0.iter().filter_map(|(row, asked)| {
-        let (_, value) = held.iter().find(|(name, value)| name == row.name && value != asked && asked != UNSET)?;
+    let other = flags.0.iter().filter_map(|(row, requested)| {
+        let (_, value) =
+            held.iter().find(|(name, value)| name == row.name && value != requested && requested != UNSET)?;
         Some(format!("--{} {}", row.flag, for_people(row, value)))
     });
     let other = other.collect::<Vec<_>>().join(" ");

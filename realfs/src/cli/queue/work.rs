@@ -532,7 +532,7 @@ impl<'a> CommandPolicy<'a> {
         } else if self.awaits_lone_job(client) {
             self.shared.pause(LOOK, Shared::is_stopping);
         } else {
-            self.note_jobs_left(client);
+            self.record_jobs_left(client);
             self.shared.held_back.lock().expect("no slot panics").tell(client);
             return ControlFlow::Break(());
         }
@@ -563,7 +563,7 @@ impl<'a> CommandPolicy<'a> {
     }
 
     /// This is only for a hint, so an error is ignored.
-    fn note_jobs_left(&self, client: &mut Client) {
+    fn record_jobs_left(&self, client: &mut Client) {
         let queues = client.queues(&self.args.at.topic).unwrap_or_default();
         let delayed = queues.iter().filter(|queue| queue.group == self.args.group).map(|queue| queue.delayed).sum();
         self.shared.delayed.store(delayed, Ordering::Release);

@@ -148,9 +148,9 @@ pub(super) fn render(snapshot: &Snapshot, view: &mut View, area: Rect, buffer: &
     let queues: Vec<&Queue> = snapshot.queues.iter().filter(|queue| view.shows(&queue.topic)).collect();
     let all = all_topics(snapshot);
     let topics: Vec<&Topic> = [&all].into_iter().chain(&snapshot.topics).collect();
-    let wanted = [lines(topics.len()), lines(groups.len()), lines(queues.len())];
+    let requested = [lines(topics.len()), lines(groups.len()), lines(queues.len())];
     let [of_topics, of_groups, of_queues] =
-        Layout::vertical(share(tables.height, wanted).map(Constraint::Length)).areas(tables);
+        Layout::vertical(share(tables.height, requested).map(Constraint::Length)).areas(tables);
 
     let chosen = view.row(snapshot);
     // The chosen topic stays in sight.
@@ -169,13 +169,13 @@ fn rows_in(area: Rect) -> usize {
 }
 
 /// Divides lines among tables. What one doesn't need, the others get.
-fn share(mut lines: u16, wanted: [u16; 3]) -> [u16; 3] {
+fn share(mut lines: u16, requested: [u16; 3]) -> [u16; 3] {
     let mut given = [0; 3];
     let mut order = [0, 1, 2];
-    order.sort_by_key(|at| wanted[*at]);
+    order.sort_by_key(|at| requested[*at]);
     for (served, at) in order.into_iter().enumerate() {
-        let tables_left = (wanted.len() - served) as u16;
-        given[at] = wanted[at].min(lines / tables_left);
+        let tables_left = (requested.len() - served) as u16;
+        given[at] = requested[at].min(lines / tables_left);
         lines -= given[at];
     }
     given

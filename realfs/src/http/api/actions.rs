@@ -4,7 +4,7 @@
 
 use super::pool::{Pool, PooledConnection};
 use crate::http::access::Access;
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::caller::Caller;
 use crate::text::borrowed;
 use plimsoll_client::{AsyncClient, Error, Failed, Features, Level, Partition, Position, Receipt, SeekTo};
@@ -42,45 +42,45 @@ impl Settlement {
 
 impl Actions<'_> {
     /// A connection to the broker. It returns to the pool when it is dropped.
-    pub(crate) async fn client(self) -> Result<PooledConnection, Refusal> {
+    pub(crate) async fn client(self) -> Result<PooledConnection, HttpError> {
         self.pool.lend(self.access, self.caller, Features::All).await
     }
 
     /// A connection on which each name means one log, also `<topic>.dead`, for going through the logs of a topic.
-    pub(crate) async fn log_client(self) -> Result<PooledConnection, Refusal> {
+    pub(crate) async fn log_client(self) -> Result<PooledConnection, HttpError> {
         self.pool.lend(self.access, self.caller, Features::SingleLogs).await
     }
 
-    pub(super) async fn consumer(self, name: &str) -> Result<PooledConnection, Refusal> {
+    pub(super) async fn consumer(self, name: &str) -> Result<PooledConnection, HttpError> {
         let mut client = self.client().await?;
-        client.consume_as(name).await.map_err(|error| Refusal::of(&error).in_field("consumer"))?;
+        client.consume_as(name).await.map_err(|error| HttpError::of(&error).in_field("consumer"))?;
         Ok(client)
     }
 
     /// For a route that refuses a wrong password before it checks its arguments.
-    pub(crate) async fn sign_in(self) -> Result<(), Refusal> {
+    pub(crate) async fn sign_in(self) -> Result<(), HttpError> {
         self.client().await.map(drop)
     }
 
-    /// Sends an encoded publish. `refusal` words an error of the broker.
+    /// Sends an encoded publish. `error` words an error of the broker.
     pub(crate) async fn publish(
         self,
         level: Level,
         request: Vec<u8>,
-        refusal: impl FnOnce(&Error) -> Refusal,
-    ) -> Result<Receipt, Refusal> {
+        refused: impl FnOnce(&Error) -> HttpError,
+    ) -> Result<Receipt, HttpError> {
         let mut client = self.client().await?;
         client.publish_encoded(level, &request).await?;
         drop(request);
         match client.recv_reply().await.expect("one publish is in flight") {
             Ok(receipt) => Ok(receipt),
-            Err(error @ Error::Broker(_)) => Err(refusal(&error)),
-            Err(_) => Err(Refusal::unknown()),
+            Err(error @ Error::Broker(_)) => Err(refused(&error)),
+            Err(_) => Err(HttpError::unknown()),
         }
     }
 
     /// For each log of a topic, the offset of the first message that was accepted at this time or later.
-    pub(crate) async fn find_time(self, topic: &str, time_ms: i64) -> Result<Vec<(Partition, u64)>, Refusal> {
+    pub(crate) async fn find_time(self, topic: &str, time_ms: i64) -> Result<Vec<(Partition, u64)>, HttpError> {
         let (mut client, mut found) = (self.log_client().await?, Vec::new());
         for log in client.partitions(topic).await? {
             let positions = client.find_time(&log.name, time_ms).await?;
@@ -90,11 +90,11 @@ impl Actions<'_> {
     }
 
     /// The reply to CREATE does not tell whether the topic is new.
-    pub(crate) async fn has_topic(self, topic: &str) -> Result<bool, Refusal> {
+    pub(crate) async fn has_topic(self, topic: &str) -> Result<bool, HttpError> {
         Ok(self.client().await?.settings(topic).await.is_ok())
     }
 
-    pub(crate) async fn create_topic(self, topic: &str, settings: &[(&str, String)]) -> Result<(), Refusal> {
+    pub(crate) async fn create_topic(self, topic: &str, settings: &[(&str, String)]) -> Result<(), HttpError> {
         self.client().await?.create(topic, &borrowed(settings)).await?;
         Ok(())
     }
@@ -104,23 +104,23 @@ impl Actions<'_> {
         topic: &str,
         settings: &[(&str, String)],
         is_forced: bool,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), HttpError> {
         Ok(self.client().await?.alter(topic, &borrowed(settings), is_forced).await?)
     }
 
-    pub(crate) async fn set_paused(self, topic: &str, group: &str, is_paused: bool) -> Result<(), Refusal> {
+    pub(crate) async fn set_paused(self, topic: &str, group: &str, is_paused: bool) -> Result<(), HttpError> {
         let mut client = self.client().await?;
         let changed = if is_paused { client.pause(topic, group).await } else { client.resume(topic, group).await };
         Ok(changed?)
     }
 
     /// Adds a work queue to the partitions that lack it. Returns how many have it then.
-    pub(crate) async fn extend_queue(self, topic: &str, queue: &str, from: SeekTo) -> Result<usize, Refusal> {
+    pub(crate) async fn extend_queue(self, topic: &str, queue: &str, from: SeekTo) -> Result<usize, HttpError> {
         Ok(self.client().await?.extend_queue(topic, queue, from).await?.len())
     }
 
     /// Returns whether such a transaction was open.
-    pub(crate) async fn abort_kafka_transaction(self, id: &str, serial: Option<u64>) -> Result<bool, Refusal> {
+    pub(crate) async fn abort_kafka_transaction(self, id: &str, serial: Option<u64>) -> Result<bool, HttpError> {
         Ok(self.client().await?.abort_kafka_transaction(id, serial).await?)
     }
 }

@@ -3,7 +3,7 @@
 use super::actions::Actions;
 use super::fields::Consumer;
 use super::pool::PooledConnection;
-use crate::http::answer::{CompleteRequest, Refusal};
+use crate::http::answer::{CompleteRequest, HttpError};
 use crate::http::{Gateway, body};
 use axum::extract::{FromRequestParts, Query};
 use hyper::StatusCode;
@@ -18,8 +18,8 @@ use std::sync::Arc;
 /// A request to the API that has arrived completely.
 pub(super) struct Call {
     pub(super) gateway: Arc<Gateway>,
-    pub(super) asked: CompleteRequest,
-    /// The parameters behind the `?`, with duplicates.
+    pub(super) request: CompleteRequest,
+    /// The parameters after the `?`, with duplicates.
     parameters: Vec<(String, String)>,
     /// `Last-Event-ID`: a browser that follows a topic sends it when it connects again.
     pub(super) last_event: Option<String>,
@@ -30,19 +30,19 @@ pub(super) struct Call {
 }
 
 impl FromRequestParts<Arc<Gateway>> for Call {
-    type Rejection = Refusal;
+    type Rejection = HttpError;
 
-    async fn from_request_parts(head: &mut Parts, gateway: &Arc<Gateway>) -> Result<Call, Refusal> {
-        let asked: CompleteRequest = head.extensions.remove().expect("the server adds it to every request");
-        let names = names(&asked.path)?;
-        asked.check_kind()?;
+    async fn from_request_parts(head: &mut Parts, gateway: &Arc<Gateway>) -> Result<Call, HttpError> {
+        let request: CompleteRequest = head.extensions.remove().expect("the server adds it to every request");
+        let names = names(&request.path)?;
+        request.check_kind()?;
         let Query(parameters) = Query::try_from_uri(&head.uri)
-            .map_err(|error| Refusal::new(StatusCode::BAD_REQUEST, &error.body_text()))?;
+            .map_err(|error| HttpError::new(StatusCode::BAD_REQUEST, &error.body_text()))?;
         let last_event =
             head.headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned());
         let idempotency_key =
             head.headers.get_all("idempotency-key").iter().map(text_of).collect::<Vec<_>>().join(", ");
-        Ok(Call { gateway: gateway.clone(), asked, parameters, last_event, idempotency_key, names })
+        Ok(Call { gateway: gateway.clone(), request, parameters, last_event, idempotency_key, names })
     }
 }
 
@@ -64,28 +64,28 @@ impl Call {
     }
 
     /// The JSON object in the body.
-    pub(super) fn body<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
-        body::with_integers(body::parse(&self.asked.body)?)
+    pub(super) fn body<T: DeserializeOwned>(&self) -> Result<T, HttpError> {
+        body::with_integers(body::parse(&self.request.body)?)
     }
 
-    /// The parameters behind the `?`. All of them are numbers.
-    pub(super) fn query<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
+    /// The parameters after the `?`. All of them are numbers.
+    pub(super) fn query<T: DeserializeOwned>(&self) -> Result<T, HttpError> {
         self.query_with_texts(&[])
     }
 
     /// As [`Call::query_with_texts`], for a list that begins at an offset, a position or a cursor.
-    pub(super) fn query_from<T: DeserializeOwned>(&self, texts: &[&str]) -> Result<T, Refusal> {
+    pub(super) fn query_from<T: DeserializeOwned>(&self, texts: &[&str]) -> Result<T, HttpError> {
         let query = self.query_with_texts(&[texts, &["position", "cursor"]].concat())?;
         let names = self.parameters.iter().map(|(name, _)| name.as_str());
         let starts: Vec<&str> = names.filter(|name| ["offset", "position", "cursor"].contains(name)).collect();
         match starts[..] {
-            [first, second, ..] => Err(Refusal::invalid(second, &format!("send only one of {first} and {second}"))),
+            [first, second, ..] => Err(HttpError::invalid(second, &format!("send only one of {first} and {second}"))),
             _ => Ok(query),
         }
     }
 
     /// As [`Call::query`], but these parameters are texts, also if they have only digits.
-    pub(super) fn query_with_texts<T: DeserializeOwned>(&self, texts: &[&str]) -> Result<T, Refusal> {
+    pub(super) fn query_with_texts<T: DeserializeOwned>(&self, texts: &[&str]) -> Result<T, HttpError> {
         let mut parameters = Map::new();
         // The manual of 0.7.0 adds `partitions=true` to every request.
         for (name, value) in self.parameters.iter().filter(|(name, _)| name != "partitions") {
@@ -95,7 +95,7 @@ impl Call {
             let number = number.filter(|_| !texts.contains(&name.as_str()));
             let value = number.unwrap_or_else(|| Value::from(value.as_str()));
             if parameters.insert(name.to_owned(), value).is_some() {
-                return Err(Refusal::invalid(name, "duplicate parameter"));
+                return Err(HttpError::invalid(name, "duplicate parameter"));
             }
         }
         body::with_integers(parameters.into())
@@ -110,39 +110,39 @@ impl Call {
     }
 
     /// Refuses fields of the body in the address. To ignore `?level=REPLICATED` would report success for something that was not done.
-    pub(super) fn refuse_in_query(&self, fields: &[&str]) -> Result<(), Refusal> {
+    pub(super) fn refuse_in_query(&self, fields: &[&str]) -> Result<(), HttpError> {
         match self.parameters.iter().find(|(name, _)| fields.contains(&name.as_str())) {
-            Some((name, _)) => Err(Refusal::invalid(name, "belongs in the JSON body, not in the address")),
+            Some((name, _)) => Err(HttpError::invalid(name, "belongs in the JSON body, not in the address")),
             None => Ok(()),
         }
     }
 
     pub(super) fn actions(&self) -> Actions<'_> {
-        Actions { access: &self.gateway.access, pool: &self.gateway.pool, caller: &self.asked.caller }
+        Actions { access: &self.gateway.access, pool: &self.gateway.pool, caller: &self.request.caller }
     }
 
     /// A connection to the broker on behalf of the caller.
-    pub(super) async fn client(&self) -> Result<PooledConnection, Refusal> {
+    pub(super) async fn client(&self) -> Result<PooledConnection, HttpError> {
         self.actions().client().await
     }
 
-    pub(super) async fn log_client(&self) -> Result<PooledConnection, Refusal> {
+    pub(super) async fn log_client(&self) -> Result<PooledConnection, HttpError> {
         self.actions().log_client().await
     }
 
     /// A connection for a consumer of this name.
-    pub(super) async fn consumer(&self, name: &Consumer) -> Result<PooledConnection, Refusal> {
+    pub(super) async fn consumer(&self, name: &Consumer) -> Result<PooledConnection, HttpError> {
         self.actions().consumer(&name.0).await
     }
 }
 
 /// The names in a path that the router has matched: `/v1/topics/{name}/…/{name}/…`.
 /// They are percent-encoded.
-pub(super) fn names(path: &str) -> Result<Vec<String>, Refusal> {
+pub(super) fn names(path: &str) -> Result<Vec<String>, HttpError> {
     let decode = |name| percent_decode_str(name).decode_utf8().map(String::from);
     let names: Vec<String> =
         path.split('/').skip(3).step_by(2).map(decode).collect::<Result<_, _>>().map_err(|_| {
-            Refusal::new(
+            HttpError::new(
                 StatusCode::BAD_REQUEST,
                 "a name in the address is no UTF-8 text; write each of its bytes as %XX",
             )
@@ -151,8 +151,8 @@ pub(super) fn names(path: &str) -> Result<Vec<String>, Refusal> {
     if names.iter().any(String::is_empty) { Err(not_found()) } else { Ok(names) }
 }
 
-pub(in crate::http) fn not_found() -> Refusal {
-    Refusal::new(StatusCode::NOT_FOUND, "there is nothing at this address; /v1/openapi.json lists what there is")
+pub(in crate::http) fn not_found() -> HttpError {
+    HttpError::new(StatusCode::NOT_FOUND, "there is nothing at this address; /v1/openapi.json lists what there is")
 }
 
 #[cfg(test)]

@@ -1,14 +1,14 @@
 //! Consuming as a group, or from a work queue.
 
 use super::call::Call;
-use super::deliver::Wanted;
+use super::deliver::MessageSource;
 use super::fields::{Consumer, Destination, LeaseMs, Max, Offset, WaitMs, present};
 use super::form::Messages;
 use super::job_list::{self, JobList, ListedJob};
 use super::level::{Level, Strict};
 use super::openapi::Json;
 use super::position::{Position, one_message, several_messages};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};
 use serde::{Deserialize, Serialize};
@@ -37,7 +37,7 @@ struct Fetch {
 
 /// Get the messages that the group has not acknowledged
 #[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/fetch", request_body = Fetch)]
-pub(super) async fn fetch(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
+pub(super) async fn fetch(call: Call) -> Result<Json<Messages<'static>>, HttpError> {
     call.refuse_in_query(&["ack", "ack_position"])?;
     let Fetch { consumer, max, wait_ms, ack, ack_position, .. } = call.body()?;
     let mut done = Vec::from_iter(ack_position.map(|position| position.0));
@@ -48,7 +48,10 @@ pub(super) async fn fetch(call: Call) -> Result<Json<Messages<'static>>, Refusal
     for last in done {
         client.ack(call.topic(), call.group(), last, Level::default().0).await?;
     }
-    call.gateway.room.answer(&mut client, call.topic(), &Wanted::OfGroup(call.group()), (max.0, wait_ms.0)).await
+    call.gateway
+        .memory
+        .answer(&mut client, call.topic(), &MessageSource::OfGroup(call.group()), (max.0, wait_ms.0))
+        .await
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -80,7 +83,7 @@ pub(super) struct Acked {
 
 /// Acknowledge all messages of a partition up to one
 #[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/ack", request_body = Ack)]
-pub(super) async fn ack(call: Call) -> Result<Json<Acked>, Refusal> {
+pub(super) async fn ack(call: Call) -> Result<Json<Acked>, HttpError> {
     call.refuse_in_query(&["level", "strict"])?;
     let Ack { consumer, position, offset, level, .. } = call.body()?;
     let last = one_message(&call, call.topic(), offset, position, "").await?;
@@ -106,7 +109,7 @@ pub(super) struct Committed {
 
 /// Move a group to another place
 #[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/seek", request_body = Seek)]
-pub(super) async fn seek(call: Call) -> Result<Json<Committed>, Refusal> {
+pub(super) async fn seek(call: Call) -> Result<Json<Committed>, HttpError> {
     let Seek { consumer, to } = call.body()?;
     let to = match to {
         Destination::Offset(offset) => {
@@ -163,12 +166,12 @@ fn one() -> Max {
 
 /// Reserve messages that nobody else has
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", request_body = Reserve)]
-pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
+pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, HttpError> {
     let Reserve { consumer, max, wait_ms, lease_ms, no_create, .. } = call.body()?;
     let mut client = call.consumer(&consumer).await?;
     client.introduce_worker(&WorkerTerms { creates_no_queue: no_create, ..WorkerTerms::default() });
-    let wanted = Wanted::OfQueue(call.group(), lease_ms.map_or(0, |LeaseMs(lease_ms)| lease_ms));
-    call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0)).await
+    let requested = MessageSource::OfQueue(call.group(), lease_ms.map_or(0, |LeaseMs(lease_ms)| lease_ms));
+    call.gateway.memory.answer(&mut client, call.topic(), &requested, (max.0, wait_ms.0)).await
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -204,7 +207,7 @@ pub(super) struct Confirmed {
 
 /// Say that reserved messages are done
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/confirm", request_body = Confirm)]
-pub(super) async fn confirm(call: Call) -> Result<Json<Confirmed>, Refusal> {
+pub(super) async fn confirm(call: Call) -> Result<Json<Confirmed>, HttpError> {
     call.refuse_in_query(&["level", "strict"])?;
     let Confirm { consumer, positions, offsets, level, .. } = call.body()?;
     let jobs = several_messages(&call, call.topic(), offsets.as_deref(), positions.as_deref(), "").await?;
@@ -261,15 +264,15 @@ pub(super) struct Aborted {
 
 /// Give a reserved message back
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/abort", request_body = Abort)]
-pub(super) async fn abort(call: Call) -> Result<Json<Aborted>, Refusal> {
+pub(super) async fn abort(call: Call) -> Result<Json<Aborted>, HttpError> {
     let Abort { consumer, position, offset, delay_ms, reason } = call.body()?;
     let job = one_message(&call, call.topic(), offset, position, "").await?;
     let mut client = call.consumer(&consumer).await?;
     let reason = reason.unwrap_or_default();
     client.abort(call.topic(), call.group(), job, delay_ms, &reason).await.map_err(|error| {
         match error.known_cause() {
-            Some(Cause::DelayTooLong) => Refusal::of(&error).in_field("delay_ms"),
-            _ => Refusal::of(&error),
+            Some(Cause::DelayTooLong) => HttpError::of(&error).in_field("delay_ms"),
+            _ => HttpError::of(&error),
         }
     })?;
     Ok(Json::new(&Aborted { aborted: job.offset, position }))
@@ -307,7 +310,7 @@ pub(super) struct Extended {
 
 /// Keep a reserved message for longer
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/extend", request_body = Extend)]
-pub(super) async fn extend(call: Call) -> Result<Json<Extended>, Refusal> {
+pub(super) async fn extend(call: Call) -> Result<Json<Extended>, HttpError> {
     let Extend { consumer, position, offset, lease_ms } = call.body()?;
     let job = one_message(&call, call.topic(), offset, position, "").await?;
     let mut client = call.consumer(&consumer).await?;
@@ -363,7 +366,7 @@ enum State {
 
 /// List messages that were reserved and are not confirmed
 #[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}/pending", operation_id = "listPending", params(JobList))]
-pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal> {
+pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, HttpError> {
     let found = job_list::page::<PendingStatus>(&call).await?;
     let pending = found.into_iter().map(|ListedJob { position, id_text, job: message }| {
         let (state, consumer, left_ms) = match message.state {

@@ -2,7 +2,7 @@
 
 use super::openapi::schema;
 use super::position::OWN_DEAD_LETTERS;
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use hyper::StatusCode;
 use plimsoll_client::Partition;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
@@ -53,15 +53,18 @@ impl Cursor {
     }
 
     /// The logs of a topic, in the order of their turns.
-    pub(super) fn turns(&self, topic: &str, logs: Vec<Partition>) -> Result<Vec<LogCursor>, Refusal> {
+    pub(super) fn turns(&self, topic: &str, logs: Vec<Partition>) -> Result<Vec<LogCursor>, HttpError> {
         let mut unread: BTreeMap<LogId, String> =
             logs.into_iter().map(|log| (LogId::of(topic, &log), log.name)).collect();
         let mut begun = Vec::new();
         for &(id, next) in &self.0 {
             let Some(name) = unread.remove(&id) else {
-                let sentence =
+                let message =
                     format!("the cursor does not fit the partitions of {topic}; begin again with cursor=start");
-                return Err(Refusal { code: "OUT_OF_RANGE".into(), ..Refusal::new(StatusCode::CONFLICT, &sentence) });
+                return Err(HttpError {
+                    code: "OUT_OF_RANGE".into(),
+                    ..HttpError::new(StatusCode::CONFLICT, &message)
+                });
             };
             begun.push(LogCursor { id, name, next });
         }

@@ -4,7 +4,7 @@ use super::cursor::{Cursor, LogCursor};
 use super::form::{Messages, Page};
 use super::openapi::Json;
 use super::position::Position;
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use hyper::body::Bytes;
 use plimsoll_client::{self as client, AsyncClient, Batch, Code, Delivered, Error, Failed, FailedPage};
 use serde::Serialize;
@@ -20,16 +20,16 @@ const PAGE_BYTES: usize = 512 << 10;
 
 /// The memory for answers with messages, in KiB.
 #[derive(Clone)]
-pub(crate) struct Room(Arc<Semaphore>);
+pub(crate) struct AnswerMemory(Arc<Semaphore>);
 
-impl Default for Room {
-    fn default() -> Room {
-        Room(Arc::new(Semaphore::new(ALL_KIB)))
+impl Default for AnswerMemory {
+    fn default() -> AnswerMemory {
+        AnswerMemory(Arc::new(Semaphore::new(ALL_KIB)))
     }
 }
 
 /// Which messages somebody wants.
-pub(super) enum Wanted<'a> {
+pub(super) enum MessageSource<'a> {
     /// Those from this offset on.
     From(u64),
     /// The next ones of a group.
@@ -40,7 +40,7 @@ pub(super) enum Wanted<'a> {
     Failed(Failed<'a>, u64),
 }
 
-impl Wanted<'_> {
+impl MessageSource<'_> {
     async fn ask<'a>(
         &self,
         client: &'a mut AsyncClient,
@@ -49,18 +49,18 @@ impl Wanted<'_> {
         wait_ms: u64,
     ) -> Result<Batch<'a>, Error> {
         match *self {
-            Wanted::From(offset) => client.read(topic, client::Position::bare(offset), max, wait_ms, true).await,
-            Wanted::OfGroup(group) => client.fetch(topic, group, max, wait_ms, true).await,
-            Wanted::OfQueue(queue, lease_ms) => client.reserve(topic, queue, max, wait_ms, lease_ms, true).await,
-            Wanted::Failed(which, offset) => client.failed(topic, &which, FailedPage::new(offset, max)).await,
+            MessageSource::From(offset) => client.read(topic, client::Position::bare(offset), max, wait_ms, true).await,
+            MessageSource::OfGroup(group) => client.fetch(topic, group, max, wait_ms, true).await,
+            MessageSource::OfQueue(queue, lease_ms) => client.reserve(topic, queue, max, wait_ms, lease_ms, true).await,
+            MessageSource::Failed(which, offset) => client.failed(topic, &which, FailedPage::new(offset, max)).await,
         }
     }
 }
 
-/// A part of an answer that takes room until it was sent.
+/// A part of an answer that takes memory until it was sent.
 struct Written {
     bytes: Vec<u8>,
-    _room: OwnedSemaphorePermit,
+    _memory: OwnedSemaphorePermit,
 }
 
 impl AsRef<[u8]> for Written {
@@ -69,28 +69,28 @@ impl AsRef<[u8]> for Written {
     }
 }
 
-impl Room {
-    /// Asks for messages, and writes them with `write`. If there is none, waits for the first one. Also returns the offset behind the last
+impl AnswerMemory {
+    /// Asks for messages, and writes them with `write`. If there is none, waits for the first one. Also returns the offset after the last
     /// message.
     pub(super) async fn deliver(
         &self,
         client: &mut AsyncClient,
         topic: &str,
-        wanted: &Wanted<'_>,
+        requested: &MessageSource<'_>,
         (max, wait_ms): (u64, u64),
         write: impl Fn(Batch<'_>) -> Vec<u8>,
-    ) -> Result<(Bytes, Option<u64>), Refusal> {
-        let room = self.reserve().await;
-        let batch = wanted.ask(client, topic, max, 0).await?;
+    ) -> Result<(Bytes, Option<u64>), HttpError> {
+        let memory = self.reserve().await;
+        let batch = requested.ask(client, topic, max, 0).await?;
         if !batch.is_empty() || wait_ms == 0 {
-            let (bytes, next) = (write(batch), behind(batch));
+            let (bytes, next) = (write(batch), offset_after(batch));
             client.free();
-            return Ok((occupy(room, bytes), next));
+            return Ok((occupy(memory, bytes), next));
         }
-        // Who waits must not keep the room from others. One message is small.
-        drop(room);
-        let batch = wanted.ask(client, topic, 1, wait_ms).await?;
-        Ok((write(batch).into(), behind(batch)))
+        // Who waits must not keep the memory from others. One message is small.
+        drop(memory);
+        let batch = requested.ask(client, topic, 1, wait_ms).await?;
+        Ok((write(batch).into(), offset_after(batch)))
     }
 
     /// The same as an answer.
@@ -98,20 +98,20 @@ impl Room {
         &self,
         client: &mut AsyncClient,
         topic: &str,
-        wanted: &Wanted<'_>,
+        requested: &MessageSource<'_>,
         limits: (u64, u64),
-    ) -> Result<Json<Messages<'static>>, Refusal> {
+    ) -> Result<Json<Messages<'static>>, HttpError> {
         let write = |batch: Batch<'_>| {
-            let mut messages = Messages::new(batch, matches!(wanted, Wanted::Failed(..)));
-            if matches!(wanted, Wanted::OfGroup(_)) {
+            let mut messages = Messages::new(batch, matches!(requested, MessageSource::Failed(..)));
+            if matches!(requested, MessageSource::OfGroup(_)) {
                 messages.last = batch.last_position().map(Position);
             }
-            if matches!(wanted, Wanted::OfGroup(_) | Wanted::OfQueue(..)) {
+            if matches!(requested, MessageSource::OfGroup(_) | MessageSource::OfQueue(..)) {
                 messages.log = batch.log();
             }
             json_line(&messages)
         };
-        let (bytes, _) = self.deliver(client, topic, wanted, limits, write).await?;
+        let (bytes, _) = self.deliver(client, topic, requested, limits, write).await?;
         Ok(Json::serialized(bytes))
     }
 
@@ -124,8 +124,8 @@ impl Room {
         failed: Option<&Failed<'_>>,
         cursor: Cursor,
         max: u64,
-    ) -> Result<Json<Messages<'static>>, Refusal> {
-        let room = self.reserve().await;
+    ) -> Result<Json<Messages<'static>>, HttpError> {
+        let memory = self.reserve().await;
         let mut page = Page::default();
         page.cursor = cursor;
         for log in logs {
@@ -146,25 +146,25 @@ impl Room {
                 reply => reply?,
             };
             page.append(Messages::new(batch, failed.is_some()));
-            if let Some(next) = behind(batch) {
+            if let Some(next) = offset_after(batch) {
                 page.cursor.advance(log.id, next);
             }
         }
         client.free();
-        Ok(Json::serialized(occupy(room, json_line(&page))))
+        Ok(Json::serialized(occupy(memory, json_line(&page))))
     }
 
-    /// Room for one reply of the broker, of any size.
+    /// Memory for one reply of the broker, of any size.
     pub(super) async fn reserve(&self) -> OwnedSemaphorePermit {
         self.0.clone().acquire_many_owned(LARGEST_KIB).await.expect("it is never closed")
     }
 }
 
-/// Keeps as much of the reserved room as the bytes need, until they are sent.
-fn occupy(mut room: OwnedSemaphorePermit, bytes: Vec<u8>) -> Bytes {
+/// Keeps as much of the reserved memory as the bytes need, until they are sent.
+fn occupy(mut memory: OwnedSemaphorePermit, bytes: Vec<u8>) -> Bytes {
     let needed = (bytes.len() >> 10) + 1;
-    drop(room.split((LARGEST_KIB as usize).saturating_sub(needed)));
-    Bytes::from_owner(Written { bytes, _room: room })
+    drop(memory.split((LARGEST_KIB as usize).saturating_sub(needed)));
+    Bytes::from_owner(Written { bytes, _memory: memory })
 }
 
 fn json_line(answer: &impl Serialize) -> Vec<u8> {
@@ -173,8 +173,8 @@ fn json_line(answer: &impl Serialize) -> Vec<u8> {
     text
 }
 
-/// The offset behind the last entry.
-fn behind(batch: Batch<'_>) -> Option<u64> {
+/// The offset after the last entry.
+fn offset_after(batch: Batch<'_>) -> Option<u64> {
     batch.iter().last().map(|delivered| match delivered {
         Delivered::Message(message) => message.offset + 1,
         Delivered::Gap { next, .. } => next,

@@ -4,7 +4,7 @@
 
 use super::fields::integer;
 use super::openapi::schema;
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::optional_integer;
 use plimsoll_client::Due;
 use plimsoll_core::format::job::{DELAYS_MS, TIMES_MS};
@@ -50,11 +50,11 @@ fn within<'de, D: Deserializer<'de>>(
 }
 
 /// `path` gives the beginning of the names of the message's fields, for an error.
-pub(super) fn due(delay_ms: Option<DelayMs>, at_ms: Option<AtMs>, path: impl Fn() -> String) -> Result<Due, Refusal> {
+pub(super) fn due(delay_ms: Option<DelayMs>, at_ms: Option<AtMs>, path: impl Fn() -> String) -> Result<Due, HttpError> {
     match (delay_ms, at_ms) {
         (None, None) => Ok(Due::Now),
         (Some(DelayMs(delay)), None) => Ok(Due::After(delay)),
         (None, Some(AtMs(since))) => Ok(Due::At(SystemTime::UNIX_EPOCH + since)),
-        (Some(_), Some(_)) => Err(Refusal::invalid(&(path() + "at_ms"), "a message has delay_ms or at_ms, not both")),
+        (Some(_), Some(_)) => Err(HttpError::invalid(&(path() + "at_ms"), "a message has delay_ms or at_ms, not both")),
     }
 }

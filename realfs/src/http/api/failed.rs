@@ -3,12 +3,12 @@
 use super::actions::Settlement;
 use super::call::Call;
 use super::cursor::Cursor;
-use super::deliver::Wanted;
+use super::deliver::MessageSource;
 use super::fields::{Max, Offset, Whole, only_field, present};
 use super::form::Messages;
 use super::openapi::{Json, reference, schema};
 use super::position::{Position, check_takes_offsets, several_messages};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::{self, Object};
 use crate::json::Payload;
 use hyper::StatusCode;
@@ -44,14 +44,18 @@ struct List {
 
 /// List the dead letters of a work queue that were neither retried nor discarded
 #[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}/failed", operation_id = "listFailed", params(List))]
-pub(super) async fn list(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
+pub(super) async fn list(call: Call) -> Result<Json<Messages<'static>>, HttpError> {
     let List { offset, cursor, max, key, text } = call.query_from(&["key", "text"])?;
     let (key, text) = (key.as_deref().map(str::as_bytes), text.as_deref().map(str::as_bytes));
     let which = Failed { key, text, ..Failed::of(call.group()) };
     let mut client = call.client().await?;
     if let Some(offset) = offset {
         check_takes_offsets(&mut client, call.topic(), "list it with ?cursor=start, and no offset").await?;
-        return call.gateway.room.answer(&mut client, call.topic(), &Wanted::Failed(which, offset), (max.0, 0)).await;
+        return call
+            .gateway
+            .memory
+            .answer(&mut client, call.topic(), &MessageSource::Failed(which, offset), (max.0, 0))
+            .await;
     }
     let cursor = cursor.unwrap_or_default();
     // This lists nothing, but refuses a wrong topic or queue even if there are no dead letters.
@@ -61,7 +65,7 @@ pub(super) async fn list(call: Call) -> Result<Json<Messages<'static>>, Refusal>
         Err(error) if error.is(Code::NoTopic) => Vec::new(),
         logs => cursor.turns(&dead, logs?)?,
     };
-    call.gateway.room.page(&mut client, &logs, Some(&which), cursor, max.0).await
+    call.gateway.memory.page(&mut client, &logs, Some(&which), cursor, max.0).await
 }
 
 /// Which dead letters. A field that is `null` or empty by mistake must not choose more of them.
@@ -109,7 +113,7 @@ schema!(Choice as "FailedChoice", {"oneOf": [
 ]});
 
 impl Choice {
-    fn of(call: &Call) -> Result<Choice, Refusal> {
+    fn of(call: &Call) -> Result<Choice, HttpError> {
         call.refuse_in_query(&[
             "all",
             "offsets",
@@ -122,7 +126,7 @@ impl Choice {
             "key",
             "text",
         ])?;
-        let Object::<Choice>(choice) = body::parse(&call.asked.body)?;
+        let Object::<Choice>(choice) = body::parse(&call.request.body)?;
         let is_narrowed =
             choice.positions.is_some() || choice.offsets.is_some() || choice.key.is_some() || choice.text.is_some();
         let (field, reason) = match choice.all {
@@ -133,7 +137,7 @@ impl Choice {
             _ if choice.text.as_deref() == Some("") => ("text", "can't be empty"),
             _ => return Ok(choice),
         };
-        Err(Refusal::invalid(field, reason))
+        Err(HttpError::invalid(field, reason))
     }
 
     fn filter<'a>(&'a self, call: &'a Call) -> Failed<'a> {
@@ -142,11 +146,11 @@ impl Choice {
     }
 
     /// The letters that it names. `None` for a search.
-    async fn named(&self, call: &Call) -> Result<Option<Vec<client::Position>>, Refusal> {
+    async fn named(&self, call: &Call) -> Result<Option<Vec<client::Position>>, HttpError> {
         if let Some(id) = &self.id {
             let jobs = call.client().await?.failed_jobs_with_id(call.topic(), Some(call.group()), id).await?;
             if jobs.is_empty() {
-                return Err(Refusal::new(StatusCode::NOT_FOUND, "no failed job of this work queue has that id"));
+                return Err(HttpError::new(StatusCode::NOT_FOUND, "no failed job of this work queue has that id"));
             }
             return Ok(Some(jobs));
         }
@@ -170,7 +174,7 @@ pub(super) struct Retried {
 
 /// Give dead letters back to this work queue, and to no other
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/retry", request_body = Choice)]
-pub(super) async fn retry(call: Call) -> Result<Json<Retried>, Refusal> {
+pub(super) async fn retry(call: Call) -> Result<Json<Retried>, HttpError> {
     Ok(Json::new(&Retried { retried: settle(&call, Settlement::Retry, "retried").await? }))
 }
 
@@ -182,13 +186,13 @@ pub(super) struct Discarded {
 
 /// Give up dead letters of this work queue
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/discard", request_body = Choice)]
-pub(super) async fn discard(call: Call) -> Result<Json<Discarded>, Refusal> {
+pub(super) async fn discard(call: Call) -> Result<Json<Discarded>, HttpError> {
     Ok(Json::new(&Discarded { discarded: settle(&call, Settlement::Discard, "discarded").await? }))
 }
 
 /// Fails unless it deals with every letter that is named. A search may find nothing. `done` is the word for it in an
 /// error.
-async fn settle(call: &Call, settlement: Settlement, done: &str) -> Result<u64, Refusal> {
+async fn settle(call: &Call, settlement: Settlement, done: &str) -> Result<u64, HttpError> {
     let choice = Choice::of(call)?;
     let only = choice.named(call).await?;
     let mut client = call.client().await?;
@@ -200,7 +204,6 @@ async fn settle(call: &Call, settlement: Settlement, done: &str) -> Result<u64, 
     let status = if count == 0 { StatusCode::NOT_FOUND } else { StatusCode::CONFLICT };
     let field = if choice.offsets.is_some() { "offsets" } else { "positions" };
     let rest = "the rest is dealt with already, or is no such dead letter of this queue";
-    let sentence =
-        format!("{done} {count} of the {named} named: {rest}; take {field} from the list of failed messages");
-    Err(Refusal::new(status, &sentence))
+    let message = format!("{done} {count} of the {named} named: {rest}; take {field} from the list of failed messages");
+    Err(HttpError::new(status, &message))
 }

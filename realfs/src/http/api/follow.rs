@@ -6,14 +6,14 @@
 
 use super::call::Call;
 use super::cursor::{Cursor, LogCursor, LogId};
-use super::deliver::Wanted;
+use super::deliver::MessageSource;
 use super::fields::{Offset, integer};
 use super::form::{Gap, JsonMessage};
 use super::openapi::{Events, reference, schema};
 use super::pool::PooledConnection;
 use super::position::check_takes_offsets;
 use super::read::{find_in_all, ready_logs};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::INTEGER_MAX;
 use axum::body::Body;
 use http_body_util::channel::Channel;
@@ -26,7 +26,7 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use utoipa::IntoParams;
 
-/// How many bytes of events are about to be sent to one client. Otherwise a few slow ones would take all the room for answers.
+/// How many bytes of events are about to be sent to one client. Otherwise a few slow ones would take all the memory for answers.
 const BYTES_AHEAD: u64 = 256 << 10;
 /// How many messages are read at once: at first, and at most.
 const FIRST: u64 = 10;
@@ -71,10 +71,10 @@ pub(super) enum Next {
 schema!(Next as "EventId", {"oneOf": [integer(-1, INTEGER_MAX, "An offset"), reference::<Cursor>()]});
 
 impl Next {
-    fn after(id: &str) -> Result<Next, Refusal> {
+    fn after(id: &str) -> Result<Next, HttpError> {
         let offset = id.parse::<i128>().ok().and_then(|last| u64::try_from(last.checked_add(1)?).ok());
         let next = offset.map(Next::Offset).or_else(|| id.parse().ok().map(Next::Cursor));
-        next.ok_or_else(|| Refusal::invalid("Last-Event-ID", "must be the id of an event"))
+        next.ok_or_else(|| HttpError::invalid("Last-Event-ID", "must be the id of an event"))
     }
 
     /// The id of the event before it. As an offset, that is -1 at the start of a topic.
@@ -98,14 +98,14 @@ impl Next {
     "Last-Event-ID" = Option<Next>, Header, nullable = false,
     description = "The id of the last event that was received. Browsers send it by themselves"
 )))]
-pub(super) async fn follow(call: Call) -> Result<Events, Refusal> {
+pub(super) async fn follow(call: Call) -> Result<Events, HttpError> {
     let Place { offset, cursor } = call.query_from(&[])?;
     let resumed = call.last_event.as_deref().map(Next::after).transpose()?;
     let requested = resumed.or(cursor.map(Next::Cursor)).or(offset.map(|offset| Next::Offset(offset.0)));
     let Followers { places, count } = call.gateway.followers.clone();
     let Ok(place) = places.try_acquire_owned() else {
-        let sentence = format!("{count} clients follow a topic already; try again later");
-        return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, &sentence));
+        let message = format!("{count} clients follow a topic already; try again later");
+        return Err(HttpError::new(StatusCode::SERVICE_UNAVAILABLE, &message));
     };
     let (start, next) = match requested {
         Some(next) => (None, next),
@@ -128,8 +128,8 @@ pub(super) async fn follow(call: Call) -> Result<Events, Refusal> {
         while sender.send_data(some).await.is_ok() {
             match follower.read_on(&call, QUIET_MS).await {
                 Ok(more) => some = more,
-                Err(refusal) => {
-                    let _ = sender.send_data(event("error", None, &refusal.sentence).into()).await;
+                Err(error) => {
+                    let _ = sender.send_data(event("error", None, &error.message).into()).await;
                     return;
                 }
             }
@@ -153,7 +153,7 @@ struct Follower {
 
 impl Follower {
     /// The next events, which are all of one partition.
-    async fn read_on(&mut self, call: &Call, wait_ms: u64) -> Result<Bytes, Refusal> {
+    async fn read_on(&mut self, call: &Call, wait_ms: u64) -> Result<Bytes, HttpError> {
         let topic = call.topic();
         let (log, wait_ms) = match &self.next {
             Next::Offset(next) => {
@@ -161,7 +161,10 @@ impl Follower {
                 (LogCursor { id: LogId::Partition(0), name: topic.to_owned(), next: *next }, wait_ms)
             }
             Next::Cursor(cursor) => {
-                match ready_logs(&call.gateway.room, &mut self.client, topic, cursor, wait_ms).await?.into_iter().next()
+                match ready_logs(&call.gateway.memory, &mut self.client, topic, cursor, wait_ms)
+                    .await?
+                    .into_iter()
+                    .next()
                 {
                     Some(log) => (log, 0),
                     None => return Ok(Bytes::from_static(NO_MESSAGE)),
@@ -169,8 +172,8 @@ impl Follower {
             }
         };
         let write = |batch: Batch<'_>| events(batch, log.id, self.next.clone());
-        let (wanted, limits) = (Wanted::From(log.next), (self.max, wait_ms));
-        let (bytes, end) = call.gateway.room.deliver(&mut self.client, &log.name, &wanted, limits, write).await?;
+        let (requested, limits) = (MessageSource::From(log.next), (self.max, wait_ms));
+        let (bytes, end) = call.gateway.memory.deliver(&mut self.client, &log.name, &requested, limits, write).await?;
         let end = end.unwrap_or(log.next);
         self.next.advance(log.id, end);
         // The next messages are probably as large as the last ones.

@@ -2,7 +2,7 @@
 
 use super::cursor::Cursor;
 use super::position::Position;
-use crate::json::{Nulls, Shown};
+use crate::json::{JsonBytes, Nulls};
 use plimsoll_client::{Batch, Delivered, Message};
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -19,12 +19,12 @@ pub(super) struct JsonMessage<'a> {
     /// When the broker accepted it
     #[schema(required = true, nullable = false)]
     time_ms: Option<i64>,
-    value: Shown<'a>,
+    value: JsonBytes<'a>,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    key: Option<Shown<'a>>,
+    key: Option<JsonBytes<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    headers: Vec<(Shown<'a>, Shown<'a>)>,
+    headers: Vec<(JsonBytes<'a>, JsonBytes<'a>)>,
     #[serde(skip_serializing_if = "Nulls::is_empty")]
     #[schema(required = false)]
     nulls: Nulls,
@@ -51,9 +51,12 @@ impl<'a> JsonMessage<'a> {
             partition: message.partition,
             position: Position(message.position()),
             time_ms: message.time_ms(),
-            value: Shown::new(message.value.into()),
-            key: message.key().map(Shown::new),
-            headers: message.decoded_headers().map(|(name, value)| (Shown::new(name), Shown::new(value))).collect(),
+            value: JsonBytes::new(message.value.into()),
+            key: message.key().map(JsonBytes::new),
+            headers: message
+                .decoded_headers()
+                .map(|(name, value)| (JsonBytes::new(name), JsonBytes::new(value)))
+                .collect(),
             nulls: message.nulls().into(),
             sent_ms: message.sent_ms(),
             id: message.id().map(|(producer, sequence)| format!("{producer}:{sequence}")),
@@ -141,7 +144,7 @@ mod tests {
     #[test]
     fn any_bytes_come_back() {
         for bytes in [&b"text"[..], "caf\u{e9} \u{0} \"".as_bytes(), b"\xff\x00", b""] {
-            let json = serde_json::to_string(&Shown::new(bytes.into())).expect("JSON");
+            let json = serde_json::to_string(&JsonBytes::new(bytes.into())).expect("JSON");
             assert_eq!(serde_json::from_str::<Payload>(&json).expect("the same"), Payload(bytes.to_vec()), "{json}");
         }
         for wrong in [r#"{"base64":"?"}"#, r#"{"base64":5}"#, r#""\ud800""#] {

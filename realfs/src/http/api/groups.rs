@@ -3,7 +3,7 @@
 use super::call::Call;
 use super::openapi::Json;
 use super::topics::Deleted;
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::Object;
 use plimsoll_client::{GroupStatus, QueueStatus};
 use serde::{Deserialize, Serialize};
@@ -85,7 +85,7 @@ impl Queue {
 
 /// List the groups and work queues of a topic
 #[utoipa::path(get, path = "/v1/topics/{topic}/groups", operation_id = "listGroups")]
-pub(super) async fn list(call: Call) -> Result<Json<Groups>, Refusal> {
+pub(super) async fn list(call: Call) -> Result<Json<Groups>, HttpError> {
     let mut client = call.client().await?;
     let mut groups: BTreeMap<String, Group> = BTreeMap::new();
     for status in client.groups(call.topic()).await? {
@@ -118,7 +118,7 @@ pub(super) struct AlteredGroup {
     operation_id = "alterGroup",
     request_body = AlterGroup
 )]
-pub(super) async fn alter(call: Call) -> Result<Json<AlteredGroup>, Refusal> {
+pub(super) async fn alter(call: Call) -> Result<Json<AlteredGroup>, HttpError> {
     let Object(AlterGroup { paused }) = call.body()?;
     call.actions().set_paused(call.topic(), call.group(), paused).await?;
     Ok(Json::new(&AlteredGroup { name: call.group().to_owned(), paused }))
@@ -126,7 +126,7 @@ pub(super) async fn alter(call: Call) -> Result<Json<AlteredGroup>, Refusal> {
 
 /// Delete a group or a work queue
 #[utoipa::path(delete, path = "/v1/topics/{topic}/groups/{group}", operation_id = "deleteGroup")]
-pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, Refusal> {
+pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, HttpError> {
     call.client().await?.delete_group(call.topic(), call.group()).await?;
     Ok(Json::new(&Deleted { deleted: call.group().to_owned() }))
 }

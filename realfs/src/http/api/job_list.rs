@@ -3,7 +3,7 @@
 use super::call::Call;
 use super::fields::{Max, Offset};
 use super::position::{Position, check_takes_offsets};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use plimsoll_client::{self as client, AsyncClient, Code, Error, PendingStatus, Waiting};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -62,7 +62,7 @@ pub(super) struct ListedJob<T> {
 }
 
 /// The jobs that a request asks for.
-pub(super) async fn page<T: Listed>(call: &Call) -> Result<Vec<ListedJob<T>>, Refusal> {
+pub(super) async fn page<T: Listed>(call: &Call) -> Result<Vec<ListedJob<T>>, HttpError> {
     let mut jobs = page_without_ids::<T>(call).await?;
     let positions = Vec::from_iter(jobs.iter().map(|job| job.position));
     let mut ids = call.log_client().await?.id_texts(call.topic(), &positions).await?;
@@ -72,7 +72,7 @@ pub(super) async fn page<T: Listed>(call: &Call) -> Result<Vec<ListedJob<T>>, Re
     Ok(jobs)
 }
 
-async fn page_without_ids<T: Listed>(call: &Call) -> Result<Vec<ListedJob<T>>, Refusal> {
+async fn page_without_ids<T: Listed>(call: &Call) -> Result<Vec<ListedJob<T>>, HttpError> {
     let JobList { offset, position, max } = call.query_from(&[])?;
     let (mut client, topic) = (call.log_client().await?, call.topic());
     let logs = client.partitions(topic).await?;

@@ -4,7 +4,7 @@ use super::call::Call;
 use super::fields::{Consumer, Max, Offset, present};
 use super::openapi::Json;
 use super::position::{Position, one_message};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::Object;
 use hyper::StatusCode;
 use plimsoll_client::{self as client, JobSearch, JobStep};
@@ -109,43 +109,45 @@ impl From<JobStep> for Step {
 
 /// Tell what has become of a job, in each work queue of its topic
 #[utoipa::path(get, path = "/v1/topics/{topic}/job", operation_id = "showJob", params(JobName))]
-pub(super) async fn show(call: Call) -> Result<Json<JobSteps>, Refusal> {
+pub(super) async fn show(call: Call) -> Result<Json<JobSteps>, HttpError> {
     let JobName { position, id, key, search, last } = call.query_from(&["id", "key", "search"])?;
     let Ok(search) = search.map_or(Ok(false), |word| word.parse()) else {
-        return Err(Refusal::invalid("search", "send true or false"));
+        return Err(HttpError::invalid("search", "send true or false"));
     };
     if id.as_deref() == Some("") {
-        return Err(Refusal::invalid("id", "is empty"));
+        return Err(HttpError::invalid("id", "is empty"));
     }
     let advice =
         if id.is_some() && !search { "; if the topic no longer remembers its id, add search=true" } else { "" };
     if last == Some(0) {
-        return Err(Refusal::invalid("last", "must be at least 1"));
+        return Err(HttpError::invalid("last", "must be at least 1"));
     }
     let (mut client, topic) = (call.client().await?, call.topic());
-    let wanted = last.map_or(JobSearch::new(), |last| JobSearch::new().last(last.into()));
+    let requested = last.map_or(JobSearch::new(), |last| JobSearch::new().last(last.into()));
     let steps = match (position, id, key) {
         (Some(position), None, None) => client.job(topic, client::JobName::Position(position.0)).await?,
         (None, Some(id), None) => match client.job(topic, client::JobName::Id(&id)).await? {
-            steps if steps.is_empty() && search => client.search_jobs(topic, wanted.id(&id)).await?.steps,
+            steps if steps.is_empty() && search => client.search_jobs(topic, requested.id(&id)).await?.steps,
             steps => steps,
         },
-        (None, None, Some(key)) => client.search_jobs(topic, wanted.key(key.as_bytes())).await?.steps,
-        _ => return Err(Refusal::invalid("position", "give either this, an id or a key")),
+        (None, None, Some(key)) => client.search_jobs(topic, requested.key(key.as_bytes())).await?.steps,
+        _ => return Err(HttpError::invalid("position", "give either this, an id or a key")),
     };
     if steps.is_empty() {
-        return Err(Refusal::new(StatusCode::NOT_FOUND, &format!("no work queue has that job{advice}")));
+        return Err(HttpError::new(StatusCode::NOT_FOUND, &format!("no work queue has that job{advice}")));
     }
     Ok(Json::new(&JobSteps { steps: steps.into_iter().map(Step::from).collect() }))
 }
 
 /// The positions for the field `id` of a request. `has_other_names`: it also has positions or offsets.
-pub(super) async fn with_id(call: &Call, id: &str, has_other_names: bool) -> Result<Vec<client::Position>, Refusal> {
+pub(super) async fn with_id(call: &Call, id: &str, has_other_names: bool) -> Result<Vec<client::Position>, HttpError> {
     if has_other_names || id.is_empty() {
-        return Err(Refusal::invalid("id", "send an id that is not empty, and no position or offset beside it"));
+        return Err(HttpError::invalid("id", "send an id that is not empty, and no position or offset beside it"));
     }
     match call.client().await?.jobs_with_id(call.topic(), call.group(), id).await? {
-        jobs if jobs.is_empty() => Err(Refusal::new(StatusCode::NOT_FOUND, "this work queue has no job with that id")),
+        jobs if jobs.is_empty() => {
+            Err(HttpError::new(StatusCode::NOT_FOUND, "this work queue has no job with that id"))
+        }
         jobs => Ok(jobs),
     }
 }
@@ -183,7 +185,7 @@ struct DoneJob {
 
 /// List the latest jobs that were confirmed. The broker forgets them at a restart
 #[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}/done", operation_id = "listDone", params(DoneList))]
-pub(super) async fn done(call: Call) -> Result<Json<DoneJobs>, Refusal> {
+pub(super) async fn done(call: Call) -> Result<Json<DoneJobs>, HttpError> {
     let DoneList { max } = call.query()?;
     let mut client = call.client().await?;
     let jobs = client.done(call.topic(), call.group(), max.0).await?;
@@ -225,7 +227,7 @@ pub(super) struct Rejected {
 
 /// Make a reserved message a dead letter at once, without retries
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reject", request_body = Reject)]
-pub(super) async fn reject(call: Call) -> Result<Json<Rejected>, Refusal> {
+pub(super) async fn reject(call: Call) -> Result<Json<Rejected>, HttpError> {
     let Object(Reject { consumer, position, offset, reason }) = call.body()?;
     let job = one_message(&call, call.topic(), offset, position, "").await?;
     call.consumer(&consumer).await?.reject(call.topic(), call.group(), job, &reason).await?;
@@ -257,7 +259,7 @@ pub(super) struct Promoted {
 
 /// Let a message run now that is scheduled, or waits for a retry
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/promote", request_body = Promote)]
-pub(super) async fn promote(call: Call) -> Result<Json<Promoted>, Refusal> {
+pub(super) async fn promote(call: Call) -> Result<Json<Promoted>, HttpError> {
     let Object(Promote { position, offset, id }) = call.body()?;
     let jobs = match id {
         Some(id) => with_id(&call, &id, position.is_some() || offset.is_some()).await?,
@@ -269,7 +271,7 @@ pub(super) async fn promote(call: Call) -> Result<Json<Promoted>, Refusal> {
         let has_waited = client.promote(call.topic(), call.group(), job).await?;
         first = first.or(has_waited.then_some(job.offset));
     }
-    let sentence = "nothing was changed: the job does not wait for a time; GET the topic's job tells its state";
-    let promoted = first.ok_or_else(|| Refusal::new(StatusCode::CONFLICT, sentence))?;
+    let message = "nothing was changed: the job does not wait for a time; GET the topic's job tells its state";
+    let promoted = first.ok_or_else(|| HttpError::new(StatusCode::CONFLICT, message))?;
     Ok(Json::new(&Promoted { promoted }))
 }

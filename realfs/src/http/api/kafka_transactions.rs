@@ -3,7 +3,7 @@
 use super::call::Call;
 use super::fields::{Serial, present};
 use super::openapi::Json;
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::Object;
 use plimsoll_client::KAFKA_GROUP_PREFIX;
 use serde::{Deserialize, Serialize};
@@ -40,7 +40,7 @@ struct KafkaTransactionPartition {
 
 /// List the open transactions of Kafka's producers
 #[utoipa::path(get, path = "/v1/kafka-transactions", operation_id = "listKafkaTransactions")]
-pub(super) async fn list(call: Call) -> Result<Json<KafkaTransactions>, Refusal> {
+pub(super) async fn list(call: Call) -> Result<Json<KafkaTransactions>, HttpError> {
     let mut transactions = Vec::new();
     for open in call.client().await?.kafka_transactions().await? {
         let mut partitions = Vec::new();
@@ -83,7 +83,7 @@ pub(super) struct AbortedKafkaTransaction {
     params(("id" = String, Path, description = "The transactional.id", min_length = 1)),
     request_body = AbortKafkaTransaction
 )]
-pub(super) async fn abort(call: Call) -> Result<Json<AbortedKafkaTransaction>, Refusal> {
+pub(super) async fn abort(call: Call) -> Result<Json<AbortedKafkaTransaction>, HttpError> {
     call.refuse_in_query(&["serial"])?;
     let Object(AbortKafkaTransaction { serial }) = call.body()?;
     let aborted = call.actions().abort_kafka_transaction(call.topic(), serial).await?;

@@ -33,14 +33,14 @@ mod transaction;
 
 pub(super) use actions::{Actions, Settlement};
 pub(super) use call::not_found;
-pub(super) use deliver::Room;
+pub(super) use deliver::AnswerMemory;
 pub(super) use follow::Followers;
 pub(super) use pool::Pool;
 pub(super) use pool::PooledConnection;
 pub(super) use schedules::SetSchedule;
 
 use super::Gateway;
-use super::answer::{CompleteRequest, Problem, Refusal};
+use super::answer::{CompleteRequest, HttpError, Problem};
 use axum::body::Bytes;
 use axum::response::IntoResponse;
 use axum::routing::{MethodRouter, any};
@@ -133,7 +133,7 @@ openapi::schema!(Description as "OpenAPI", {"type": "object", "description": "Op
 
 /// This description
 #[utoipa::path(get, path = "/v1/openapi.json")]
-async fn describe() -> Result<Json<Description>, Refusal> {
+async fn describe() -> Result<Json<Description>, HttpError> {
     static BODY: LazyLock<Bytes> = LazyLock::new(|| {
         let description = Description(openapi::complete(operations().into_openapi()));
         format!("{}\n", serde_json::json!(description)).into()
@@ -152,11 +152,11 @@ fn other_methods(item: &PathItem) -> MethodRouter<Arc<Gateway>> {
     ];
     let allowed: Vec<&str> = methods.iter().filter_map(|(name, operation)| operation.as_ref().map(|_| *name)).collect();
     let allowed = allowed.join(", ");
-    let refuse = |Extension(asked): Extension<CompleteRequest>| async move {
-        call::names(&asked.path)?;
-        let sentence = format!("{} does not take {}; it takes {allowed}", asked.path, asked.method);
-        let refusal = Refusal::new(StatusCode::METHOD_NOT_ALLOWED, &sentence);
-        Ok::<_, Refusal>(([(header::ALLOW, allowed)], refusal).into_response())
+    let refuse = |Extension(request): Extension<CompleteRequest>| async move {
+        call::names(&request.path)?;
+        let message = format!("{} does not take {}; it takes {allowed}", request.path, request.method);
+        let error = HttpError::new(StatusCode::METHOD_NOT_ALLOWED, &message);
+        Ok::<_, HttpError>(([(header::ALLOW, allowed)], error).into_response())
     };
     any(refuse.clone()).head(refuse)
 }

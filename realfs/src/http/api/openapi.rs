@@ -3,7 +3,7 @@
 //! The responses of an operation come from its handler's return type. The doc comments of handlers, and of types that derive a schema,
 //! are the document's texts: write them for users of the API.
 
-use crate::http::answer::{Answer, EVENTS, JSON, PROBLEM, Problem, Refusal};
+use crate::http::answer::{Answer, EVENTS, HttpError, JSON, PROBLEM, Problem};
 use axum::body::{Body, Bytes};
 use axum::response::IntoResponse;
 use serde::Serialize;
@@ -64,7 +64,7 @@ impl IntoResponses for Events {
     }
 }
 
-impl IntoResponses for Refusal {
+impl IntoResponses for HttpError {
     fn responses() -> Responses {
         [("default".into(), RefOr::Ref(Ref::from_response_name("Problem")))].into()
     }

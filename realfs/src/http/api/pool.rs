@@ -1,7 +1,7 @@
 //! Connections to the broker that can be used again. To sign in takes 20 ms, and the broker checks one password at a time.
 
 use crate::http::access::Access;
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::caller::Caller;
 use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{AsyncClient, Features};
@@ -49,7 +49,7 @@ impl Pool {
         access: &Access,
         caller: &Caller,
         features: Features,
-    ) -> Result<PooledConnection, Refusal> {
+    ) -> Result<PooledConnection, HttpError> {
         let kept = self.take(caller, features);
         let mut kept = match kept {
             Some(kept) => kept,

@@ -6,7 +6,7 @@ use super::fields::{Priority, TimeMs, nulls, present};
 use super::level::{Level, Strict};
 use super::openapi::{Json, schema};
 use super::position::Position;
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
 use plimsoll_client::wire::{encode_batch, encode_publish};
@@ -40,7 +40,7 @@ pub(super) struct Message {
 
 impl Message {
     /// `path` gives the beginning of the names of its fields, for an error.
-    fn job(&self, path: impl Fn() -> String) -> Result<Publication<'_>, Refusal> {
+    fn job(&self, path: impl Fn() -> String) -> Result<Publication<'_>, HttpError> {
         let due = due(self.delay_ms, self.at_ms, path)?;
         Ok(job(&self.value, self.key.as_ref(), &self.headers, self.sent_ms, due))
     }
@@ -132,11 +132,11 @@ fn shape(required: &str, without: &[&str]) -> Value {
 }
 
 impl ToPublish {
-    fn into_messages(self) -> Result<Vec<Message>, Refusal> {
+    fn into_messages(self) -> Result<Vec<Message>, HttpError> {
         let ToPublish { messages, value, key, headers, nulls, sent_ms, delay_ms, at_ms, .. } = self;
         let Some(messages) = messages else {
             let value =
-                value.ok_or_else(|| Refusal::invalid("value", "missing; send a value or a list of messages"))?;
+                value.ok_or_else(|| HttpError::invalid("value", "missing; send a value or a list of messages"))?;
             return Ok(vec![Message {
                 value: value.unwrap_or_else(|| Payload(b"null".into())),
                 key,
@@ -157,7 +157,7 @@ impl ToPublish {
             ("at_ms", at_ms.is_some()),
         ];
         match beside.iter().find(|(_, is_given)| *is_given) {
-            Some((field, _)) => Err(Refusal::invalid(field, "belongs in each of the messages, not beside them")),
+            Some((field, _)) => Err(HttpError::invalid(field, "belongs in each of the messages, not beside them")),
             None => Ok(messages.into_iter().map(|message| message.0).collect()),
         }
     }
@@ -195,9 +195,9 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u
     params(IdempotencyKey),
     request_body = inline(Publish)
 )]
-pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
+pub(super) async fn publish(call: Call) -> Result<Json<Published>, HttpError> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "key", "delay_ms", "at_ms"])?;
-    let Object::<ToPublish>(request) = body::parse(&call.asked.body)?;
+    let Object::<ToPublish>(request) = body::parse(&call.request.body)?;
     let ToPublish { level, id, priority, .. } = request;
     let is_batch = request.messages.is_some();
     let messages = request.into_messages()?;
@@ -212,7 +212,7 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
         [one] if !is_batch => encode_publish(&mut encoded, call.topic(), level.0, &Publication { id, ..one }),
         _ => encode_batch(&mut encoded, call.topic(), level.0, id, &jobs),
     }?;
-    let receipt = call.actions().publish(level.0, encoded, |error| refusal(error, is_batch)).await?;
+    let receipt = call.actions().publish(level.0, encoded, |error| http_error(error, is_batch)).await?;
     Ok(Json::new(&Published {
         offset: receipt.position.offset,
         partition: receipt.position.partition,
@@ -224,13 +224,13 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
 }
 
 /// Finds the field that the broker has refused.
-fn refusal(error: &Error, is_batch: bool) -> Refusal {
-    let refusal = Refusal::of(error);
-    match refusal.cause {
-        Some(Cause::BadHeader | Cause::BadNulls) if is_batch => refusal.in_field("messages"),
-        Some(Cause::BadHeader) => refusal.in_field("headers"),
-        Some(Cause::BadNulls) => refusal.in_field("nulls"),
-        _ if error.is(Code::Empty) => refusal.in_field("messages"),
-        _ => refusal,
+fn http_error(error: &Error, is_batch: bool) -> HttpError {
+    let refused = HttpError::of(error);
+    match refused.cause {
+        Some(Cause::BadHeader | Cause::BadNulls) if is_batch => refused.in_field("messages"),
+        Some(Cause::BadHeader) => refused.in_field("headers"),
+        Some(Cause::BadNulls) => refused.in_field("nulls"),
+        _ if error.is(Code::Empty) => refused.in_field("messages"),
+        _ => refused,
     }
 }

@@ -4,7 +4,7 @@ use super::call::Call;
 use super::fields::{Place, present};
 use super::openapi::{Json, extensible, raw, schema};
 use super::settings::{pairs, setting_schema, shown};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::Object;
 use crate::queue_settings::with_defaults;
 use crate::text::borrowed;
@@ -27,7 +27,7 @@ schema!(QueueSettings as "QueueSettings", {
     "additionalProperties": false,
 });
 
-fn shown_settings_schema() -> RefOr<Schema> {
+fn answer_settings_schema() -> RefOr<Schema> {
     extensible::<QueueSettings>()
 }
 
@@ -48,10 +48,10 @@ impl QueueSettings {
     }
 
     /// Names and values for the broker. Its own refusal would not name the field.
-    fn checked(&self) -> Result<Vec<(&str, String)>, Refusal> {
+    fn checked(&self) -> Result<Vec<(&str, String)>, HttpError> {
         let pairs = pairs(&self.0)?;
         for (name, value) in &pairs {
-            let wrong = |reason: &str| Refusal::invalid(&format!("settings.{name}"), reason);
+            let wrong = |reason: &str| HttpError::invalid(&format!("settings.{name}"), reason);
             let Some(row) = QUEUE_SETTINGS.iter().find(|row| row.name == *name) else {
                 let names: Vec<&str> = QUEUE_SETTINGS.iter().map(|row| row.name).collect();
                 return Err(wrong(&format!("a work queue has no such setting; it has {}", names.join(", "))));
@@ -65,11 +65,11 @@ impl QueueSettings {
 }
 
 /// Names the setting that is beyond the limits of this broker or topic.
-fn refusal(error: Error) -> Refusal {
+fn http_error(error: Error) -> HttpError {
     if let Error::Broker(refused) = &error
         && let Some(name) = refused.setting()
     {
-        return Refusal::of(&error).in_field(&format!("settings.{name}"));
+        return HttpError::of(&error).in_field(&format!("settings.{name}"));
     }
     error.into()
 }
@@ -77,13 +77,13 @@ fn refusal(error: Error) -> Refusal {
 #[derive(Serialize, ToSchema)]
 pub(super) struct ShownQueue {
     name: String,
-    #[schema(schema_with = shown_settings_schema)]
+    #[schema(schema_with = answer_settings_schema)]
     settings: QueueSettings,
 }
 
 /// Show the settings of a work queue
 #[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}", operation_id = "showQueue")]
-pub(super) async fn show(call: Call) -> Result<Json<ShownQueue>, Refusal> {
+pub(super) async fn show(call: Call) -> Result<Json<ShownQueue>, HttpError> {
     let all = call.client().await?.configure(call.topic(), call.group(), &[]).await?;
     Ok(Json::new(&ShownQueue { name: call.group().to_owned(), settings: QueueSettings::of(all) }))
 }
@@ -121,15 +121,15 @@ fn existed_schema() -> RefOr<Schema> {
     operation_id = "createQueue",
     request_body = CreateQueue
 )]
-pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
+pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, HttpError> {
     call.refuse_in_query(&["from", "extend", "settings"])?;
     let CreateQueue { from, extend, settings } =
-        if call.asked.body.is_empty() { CreateQueue::default() } else { call.body::<Object<_>>()?.0 };
+        if call.request.body.is_empty() { CreateQueue::default() } else { call.body::<Object<_>>()?.0 };
     let mut pairs = settings.checked()?;
     pairs.retain(|(_, value)| value != "default");
     let (mut client, from) = (call.client().await?, from.map_or(SeekTo::Start, SeekTo::from));
     crate::replay::check_start(from)
-        .map_err(|what| Refusal::new(StatusCode::BAD_REQUEST, &format!("from.time_ms {what}")))?;
+        .map_err(|what| HttpError::new(StatusCode::BAD_REQUEST, &format!("from.time_ms {what}")))?;
     let created = client.create_queue(call.topic(), call.group(), from, &borrowed(&pairs)).await;
     let existed = match created {
         Err(error) if error.known_cause() == Some(Cause::OtherSettings) => {
@@ -137,10 +137,10 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
             let differs = |(name, value): &&(String, String)| pairs.iter().any(|it| it.0 == name && it.1 != *value);
             let other = Vec::from_iter(all.iter().filter(differs).map(|(name, value)| format!("{name}={value}")));
             let (queue, other) = (call.group(), other.join(" "));
-            let sentence = format!("work queue {queue} is there already, with {other}; PATCH changes it");
-            return Err(Refusal::new(StatusCode::CONFLICT, &sentence));
+            let message = format!("work queue {queue} is there already, with {other}; PATCH changes it");
+            return Err(HttpError::new(StatusCode::CONFLICT, &message));
         }
-        created => !created.map_err(refusal)?,
+        created => !created.map_err(http_error)?,
     };
     if existed && extend {
         drop(client);
@@ -162,10 +162,10 @@ struct AlterQueue {
     operation_id = "alterQueue",
     request_body = AlterQueue
 )]
-pub(super) async fn alter(call: Call) -> Result<Json<ShownQueue>, Refusal> {
+pub(super) async fn alter(call: Call) -> Result<Json<ShownQueue>, HttpError> {
     let Object(AlterQueue { settings }) = call.body()?;
     let pairs = settings.checked()?;
     let all = call.client().await?.configure(call.topic(), call.group(), &borrowed(&pairs)).await;
-    let all = all.map_err(refusal)?;
+    let all = all.map_err(http_error)?;
     Ok(Json::new(&ShownQueue { name: call.group().to_owned(), settings: QueueSettings::of(all) }))
 }

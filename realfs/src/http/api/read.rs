@@ -2,12 +2,12 @@
 
 use super::call::Call;
 use super::cursor::{Cursor, LogCursor, LogId};
-use super::deliver::{Room, Wanted};
+use super::deliver::{AnswerMemory, MessageSource};
 use super::fields::{Max, Offset, TimeMs, WaitMs};
 use super::form::Messages;
 use super::openapi::Json;
 use super::position::{Position, check_takes_offsets};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use hyper::StatusCode;
 use plimsoll_client::{AsyncClient, Code, Error, Partition};
 use serde::{Deserialize, Serialize};
@@ -42,43 +42,43 @@ struct Read {
 
 /// Read messages from an offset, a position or a cursor on
 #[utoipa::path(get, path = "/v1/topics/{topic}/messages", params(Read))]
-pub(super) async fn read(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
+pub(super) async fn read(call: Call) -> Result<Json<Messages<'static>>, HttpError> {
     let Read { offset, position, cursor, max, wait_ms } = call.query_from(&[])?;
-    let (room, topic, limits) = (&call.gateway.room, call.topic(), (max.0, wait_ms.0));
+    let (memory, topic, limits) = (&call.gateway.memory, call.topic(), (max.0, wait_ms.0));
     let mut client = call.client().await?;
     if let Some(Position(position)) = position {
         let logs = client.partitions(topic).await?;
         let is_meant = |log: &&Partition| log.position(position.offset) == position;
         let has_index = |log: &&Partition| log.index == position.partition;
         let Some(log) = logs.iter().find(is_meant).or_else(|| logs.iter().find(has_index)) else {
-            let sentence = format!("{topic} has no partition {}; GET the topic to list them", position.partition);
-            return Err(Refusal::new(StatusCode::NOT_FOUND, &sentence));
+            let message = format!("{topic} has no partition {}; GET the topic to list them", position.partition);
+            return Err(HttpError::new(StatusCode::NOT_FOUND, &message));
         };
-        return room.answer(&mut client, &log.name, &Wanted::From(position.offset), limits).await;
+        return memory.answer(&mut client, &log.name, &MessageSource::From(position.offset), limits).await;
     }
     if let Some(offset) = offset {
         check_takes_offsets(&mut client, topic, "read it with ?cursor=start or a position, and no offset").await?;
-        return room.answer(&mut client, topic, &Wanted::From(offset), limits).await;
+        return memory.answer(&mut client, topic, &MessageSource::From(offset), limits).await;
     }
     let cursor = cursor.unwrap_or_default();
-    let logs = ready_logs(room, &mut client, topic, &cursor, wait_ms.0).await?;
-    room.page(&mut client, &logs, None, cursor, max.0).await
+    let logs = ready_logs(memory, &mut client, topic, &cursor, wait_ms.0).await?;
+    memory.page(&mut client, &logs, None, cursor, max.0).await
 }
 
 /// Logs that have a message or a gap at the cursor, in the order of their turns. Waits if there is none.
 pub(super) async fn ready_logs(
-    room: &Room,
+    memory: &AnswerMemory,
     client: &mut AsyncClient,
     topic: &str,
     cursor: &Cursor,
     wait_ms: u64,
-) -> Result<Vec<LogCursor>, Refusal> {
+) -> Result<Vec<LogCursor>, HttpError> {
     let wait_ms = if wait_ms == 0 { 0 } else { wait_ms.min(client.hello().await?.fetch_wait_ms_max) };
     let (began, mut has_grown) = (Instant::now(), false);
     loop {
         let left_ms = wait_ms.saturating_sub(began.elapsed().as_millis() as u64);
         let logs = cursor.turns(topic, client.partitions(topic).await?)?;
-        let waited = match probe(room, client, &logs).await {
+        let waited = match probe(memory, client, &logs).await {
             Ok(ready) if !ready.is_empty() || left_ms == 0 => return Ok(ready),
             Ok(_) => wait_for_any(client, &logs, left_ms.min(RELIST_MS)).await,
             Err(error) => Err(error),
@@ -92,8 +92,8 @@ pub(super) async fn ready_logs(
 }
 
 /// The first logs that have something to read.
-async fn probe(room: &Room, client: &mut AsyncClient, logs: &[LogCursor]) -> Result<Vec<LogCursor>, Error> {
-    let _room = room.reserve().await;
+async fn probe(memory: &AnswerMemory, client: &mut AsyncClient, logs: &[LogCursor]) -> Result<Vec<LogCursor>, Error> {
+    let _memory = memory.reserve().await;
     for chunk in logs.chunks(LOGS_PER_READ) {
         // The logs share the maximum, so this gives each at least one message.
         let batch = client.read_logs(&starts(chunk), chunk.len() as u64, 0, false).await?;
@@ -142,7 +142,7 @@ pub(super) struct Found {
 
 /// Find a time, or the end, in each partition
 #[utoipa::path(get, path = "/v1/topics/{topic}/positions", operation_id = "findPositions", params(Find))]
-pub(super) async fn find(call: Call) -> Result<Json<Found>, Refusal> {
+pub(super) async fn find(call: Call) -> Result<Json<Found>, HttpError> {
     let Find { time_ms } = call.query()?;
     Ok(Json::new(&find_in_all(&call, time_ms).await?))
 }
@@ -157,7 +157,7 @@ async fn end_of(client: &mut AsyncClient, log: &str) -> Result<u64, Error> {
 }
 
 /// Without a time it finds the ends.
-pub(super) async fn find_in_all(call: &Call, time_ms: Option<i64>) -> Result<Found, Refusal> {
+pub(super) async fn find_in_all(call: &Call, time_ms: Option<i64>) -> Result<Found, HttpError> {
     let topic = call.topic();
     let offsets = match time_ms {
         Some(time_ms) => call.actions().find_time(topic, time_ms).await?,

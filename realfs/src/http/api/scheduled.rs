@@ -6,7 +6,7 @@ use super::job_list::{self, JobList, ListedJob};
 use super::jobs;
 use super::openapi::Json;
 use super::position::{Position, several_messages};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::Object;
 use hyper::StatusCode;
 use plimsoll_client::Waiting;
@@ -38,7 +38,7 @@ struct ScheduledMessage {
     operation_id = "listScheduled",
     params(JobList)
 )]
-pub(super) async fn list(call: Call) -> Result<Json<ScheduledMessages>, Refusal> {
+pub(super) async fn list(call: Call) -> Result<Json<ScheduledMessages>, HttpError> {
     let found = job_list::page::<Waiting>(&call).await?;
     let scheduled = found.into_iter().filter_map(|ListedJob { position, id_text, job }| {
         Some(ScheduledMessage {
@@ -77,7 +77,7 @@ pub(super) struct Cancelled {
 
 /// Take messages that no consumer has out of this work queue
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/cancel", request_body = Cancel)]
-pub(super) async fn cancel(call: Call) -> Result<Json<Cancelled>, Refusal> {
+pub(super) async fn cancel(call: Call) -> Result<Json<Cancelled>, HttpError> {
     let Object(Cancel { positions, offsets, id }) = call.body()?;
     let jobs = match id {
         Some(id) => jobs::with_id(&call, &id, positions.is_some() || offsets.is_some()).await?,
@@ -85,8 +85,8 @@ pub(super) async fn cancel(call: Call) -> Result<Json<Cancelled>, Refusal> {
     };
     let cancelled = call.client().await?.cancel(call.topic(), call.group(), &jobs).await?;
     if cancelled == 0 {
-        let sentence = "nothing was cancelled: a consumer has these messages, or they are done; the list of pending messages tells which";
-        return Err(Refusal::new(StatusCode::CONFLICT, sentence));
+        let message = "nothing was cancelled: a consumer has these messages, or they are done; the list of pending messages tells which";
+        return Err(HttpError::new(StatusCode::CONFLICT, message));
     }
     Ok(Json::new(&Cancelled { cancelled }))
 }

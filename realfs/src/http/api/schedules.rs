@@ -6,7 +6,7 @@ use super::level::Level;
 use super::openapi::Json;
 use super::position::Position;
 use super::{Actions, ROOT};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::{self, Object};
 use crate::json::{Headers, Payload};
 use crate::schedule_json::{Overlap, ShownSchedule};
@@ -43,15 +43,20 @@ pub(in crate::http) struct SetSchedule {
 }
 
 impl Actions<'_> {
-    pub(crate) async fn set_schedule(self, topic: &str, name: &str, wanted: &SetSchedule) -> Result<Schedule, Refusal> {
-        let mut recurring = Recurring::new(&wanted.cron, &wanted.value.0).priority(wanted.priority.0);
-        recurring.zone = wanted.zone.as_deref().unwrap_or(recurring.zone);
-        recurring.skips_overlap = wanted.overlap == Overlap::Skip;
-        (recurring.key, recurring.headers) = (wanted.key.as_ref().map(|key| &key.0[..]), &wanted.headers.0);
+    pub(crate) async fn set_schedule(
+        self,
+        topic: &str,
+        name: &str,
+        requested: &SetSchedule,
+    ) -> Result<Schedule, HttpError> {
+        let mut recurring = Recurring::new(&requested.cron, &requested.value.0).priority(requested.priority.0);
+        recurring.zone = requested.zone.as_deref().unwrap_or(recurring.zone);
+        recurring.skips_overlap = requested.overlap == Overlap::Skip;
+        (recurring.key, recurring.headers) = (requested.key.as_ref().map(|key| &key.0[..]), &requested.headers.0);
         Ok(self.client().await?.set_schedule(topic, name, &recurring).await?)
     }
 
-    pub(crate) async fn pause_schedule(self, topic: &str, name: &str, pauses: bool) -> Result<Schedule, Refusal> {
+    pub(crate) async fn pause_schedule(self, topic: &str, name: &str, pauses: bool) -> Result<Schedule, HttpError> {
         let mut client = self.client().await?;
         Ok(match pauses {
             true => client.pause_schedule(topic, name).await?,
@@ -87,10 +92,10 @@ pub(super) struct Schedules<'a> {
 
 /// List the schedules, sorted by topic and name
 #[utoipa::path(get, path = "/v1/schedules", operation_id = "listSchedules", params(ListQuery))]
-pub(super) async fn list(call: Call) -> Result<Json<Schedules<'static>>, Refusal> {
+pub(super) async fn list(call: Call) -> Result<Json<Schedules<'static>>, HttpError> {
     let ListQuery { topic, after } = call.query_with_texts(&["topic", "after"])?;
     let after = after.map(|after| serde_json::from_str::<(String, String)>(&after)).transpose();
-    let mut after = after.map_err(|_| Refusal::invalid("after", "take it from `next` of the previous answer"))?;
+    let mut after = after.map_err(|_| HttpError::invalid("after", "take it from `next` of the previous answer"))?;
     let (mut client, topic) = (call.client().await?, topic.as_ref().map(|topic| topic.0.as_str()));
     let (mut all, mut bytes) = (Vec::new(), 0);
     while all.len() < LISTED_MAX && bytes < LISTED_BYTES_MAX {
@@ -113,12 +118,12 @@ pub(super) async fn list(call: Call) -> Result<Json<Schedules<'static>>, Refusal
 
 /// Show a schedule
 #[utoipa::path(get, path = "/v1/topics/{topic}/schedules/{schedule}", operation_id = "showSchedule")]
-pub(super) async fn show(call: Call) -> Result<Json<ShownSchedule<'static>>, Refusal> {
+pub(super) async fn show(call: Call) -> Result<Json<ShownSchedule<'static>>, HttpError> {
     let (topic, name) = (call.topic(), &call.names[1]);
     let Some(schedule) = call.client().await?.schedule(topic, name).await? else {
-        let sentence = format!("topic {topic} has no schedule {name}; GET {ROOT}schedules lists all");
+        let message = format!("topic {topic} has no schedule {name}; GET {ROOT}schedules lists all");
         let (code, cause) = ("NO_GROUP".to_owned(), Some(plimsoll_client::Cause::NoSchedule));
-        return Err(Refusal { code, cause, ..Refusal::new(StatusCode::NOT_FOUND, &sentence) });
+        return Err(HttpError { code, cause, ..HttpError::new(StatusCode::NOT_FOUND, &message) });
     };
     Ok(answer(&ShownSchedule::of(&schedule)))
 }
@@ -130,10 +135,10 @@ pub(super) async fn show(call: Call) -> Result<Json<ShownSchedule<'static>>, Ref
     operation_id = "setSchedule",
     request_body = SetSchedule
 )]
-pub(super) async fn set(call: Call) -> Result<Json<ShownSchedule<'static>>, Refusal> {
+pub(super) async fn set(call: Call) -> Result<Json<ShownSchedule<'static>>, HttpError> {
     call.refuse_in_query(&["cron", "zone", "overlap", "priority", "key"])?;
-    let Object(wanted) = body::parse(&call.asked.body)?;
-    let schedule = call.actions().set_schedule(call.topic(), &call.names[1], &wanted).await?;
+    let Object(requested) = body::parse(&call.request.body)?;
+    let schedule = call.actions().set_schedule(call.topic(), &call.names[1], &requested).await?;
     Ok(answer(&ShownSchedule::changed(&schedule)))
 }
 
@@ -150,7 +155,7 @@ struct AlterSchedule {
     operation_id = "alterSchedule",
     request_body = AlterSchedule
 )]
-pub(super) async fn alter(call: Call) -> Result<Json<ShownSchedule<'static>>, Refusal> {
+pub(super) async fn alter(call: Call) -> Result<Json<ShownSchedule<'static>>, HttpError> {
     let Object(AlterSchedule { paused }) = call.body()?;
     let schedule = call.actions().pause_schedule(call.topic(), &call.names[1], paused).await?;
     Ok(answer(&ShownSchedule::changed(&schedule)))
@@ -158,7 +163,7 @@ pub(super) async fn alter(call: Call) -> Result<Json<ShownSchedule<'static>>, Re
 
 /// Delete a schedule. Its jobs stay
 #[utoipa::path(delete, path = "/v1/topics/{topic}/schedules/{schedule}", operation_id = "deleteSchedule")]
-pub(super) async fn delete(call: Call) -> Result<Json<ShownSchedule<'static>>, Refusal> {
+pub(super) async fn delete(call: Call) -> Result<Json<ShownSchedule<'static>>, HttpError> {
     let schedule = call.client().await?.delete_schedule(call.topic(), &call.names[1]).await?;
     Ok(answer(&ShownSchedule::changed(&schedule)))
 }
@@ -178,12 +183,12 @@ pub(super) struct ScheduleRun {
     operation_id = "runSchedule",
     request_body = RunSchedule
 )]
-pub(super) async fn run(call: Call) -> Result<Json<ScheduleRun>, Refusal> {
+pub(super) async fn run(call: Call) -> Result<Json<ScheduleRun>, HttpError> {
     if call.id(None).is_some() {
-        let sentence = "a run takes no Idempotency-Key; to store a job once, post it to the topic's messages";
-        return Err(Refusal::new(StatusCode::BAD_REQUEST, sentence));
+        let message = "a run takes no Idempotency-Key; to store a job once, post it to the topic's messages";
+        return Err(HttpError::new(StatusCode::BAD_REQUEST, message));
     }
-    if !call.asked.body.is_empty() {
+    if !call.request.body.is_empty() {
         let Object(RunSchedule {}) = call.body()?;
     }
     let receipt = call.client().await?.run_schedule(call.topic(), &call.names[1]).await?;

@@ -1,6 +1,6 @@
 //! The settings of a topic or a work queue as JSON.
 
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use serde_json::{Map, Value, json};
 use std::ops::RangeInclusive;
 
@@ -22,15 +22,15 @@ pub(super) fn setting_schema(words: &[&str], numbers: &RangeInclusive<u64>, help
 }
 
 /// Names and values, as a request to the broker has them.
-pub(super) fn pairs(settings: &Map<String, Value>) -> Result<Vec<(&str, String)>, Refusal> {
+pub(super) fn pairs(settings: &Map<String, Value>) -> Result<Vec<(&str, String)>, HttpError> {
     let mut pairs = Vec::new();
     for (name, value) in settings {
         let text = match value {
             Value::Number(number) => number.to_string(),
             Value::String(word) if word.parse::<u64>().is_err() => word.clone(),
             _ => {
-                let sentence = format!("must be a number or a word, not {value}");
-                return Err(Refusal::invalid(&format!("settings.{name}"), &sentence));
+                let message = format!("must be a number or a word, not {value}");
+                return Err(HttpError::invalid(&format!("settings.{name}"), &message));
             }
         };
         pairs.push((name.as_str(), text));

@@ -5,7 +5,7 @@ use super::fields::only_field;
 use super::openapi::{Json, extensible, raw, reference, schema};
 use super::position::Position;
 use super::settings::{pairs, setting_schema, shown};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::Object;
 use hyper::StatusCode;
 use plimsoll_client::{Cause, SeekTo, TopicStatus, TopicSummary};
@@ -41,7 +41,7 @@ struct ListedTopic {
 
 /// List all topics, with an entry for each partition
 #[utoipa::path(get, path = "/v1/topics", operation_id = "listTopics")]
-pub(super) async fn list(call: Call) -> Result<Json<Topics>, Refusal> {
+pub(super) async fn list(call: Call) -> Result<Json<Topics>, HttpError> {
     let topics = call.client().await?.topics().await?.into_iter().map(|topic| {
         let TopicSummary { name, topic, partition, start, durable, next, bytes, quarantined, .. } = topic;
         ListedTopic { name, topic, partition, start, durable, next, bytes, quarantined }
@@ -60,7 +60,7 @@ pub(super) struct Topic {
     /// The offset that the next message gets
     next: u64,
     bytes: u64,
-    #[schema(schema_with = shown_settings_schema)]
+    #[schema(schema_with = answer_settings_schema)]
     settings: Settings,
     /// The numbers of the topic are their sums
     partitions: Vec<TopicPartition>,
@@ -80,7 +80,7 @@ struct TopicPartition {
 
 /// Show a topic and its settings
 #[utoipa::path(get, path = "/v1/topics/{topic}", operation_id = "showTopic")]
-pub(super) async fn show(call: Call) -> Result<Json<Topic>, Refusal> {
+pub(super) async fn show(call: Call) -> Result<Json<Topic>, HttpError> {
     let mut client = call.client().await?;
     let TopicStatus { topic: name, start, durable, written, next, bytes, .. } = client.status(call.topic()).await?;
     let settings = client.settings(call.topic()).await?.into_iter().map(|(name, value, _)| (name, shown(value)));
@@ -89,7 +89,7 @@ pub(super) async fn show(call: Call) -> Result<Json<Topic>, Refusal> {
     Ok(Json::new(&Topic { name, start, durable, written, next, bytes, settings, partitions }))
 }
 
-async fn partitions_of(call: &Call) -> Result<Vec<TopicPartition>, Refusal> {
+async fn partitions_of(call: &Call) -> Result<Vec<TopicPartition>, HttpError> {
     let mut client = call.log_client().await?;
     let mut partitions = Vec::new();
     for log in client.partitions(call.topic()).await? {
@@ -109,7 +109,7 @@ schema!(Settings as "Settings", {
     "additionalProperties": false,
 });
 
-fn shown_settings_schema() -> RefOr<Schema> {
+fn answer_settings_schema() -> RefOr<Schema> {
     extensible::<Settings>()
 }
 
@@ -138,19 +138,19 @@ fn existed_schema() -> RefOr<Schema> {
 
 /// Create a topic
 #[utoipa::path(put, path = "/v1/topics/{topic}", operation_id = "createTopic", request_body = Create)]
-pub(super) async fn create(call: Call) -> Result<Json<Created>, Refusal> {
-    let Create { settings } = if call.asked.body.is_empty() { Create::default() } else { call.body()? };
+pub(super) async fn create(call: Call) -> Result<Json<Created>, HttpError> {
+    let Create { settings } = if call.request.body.is_empty() { Create::default() } else { call.body()? };
     let existed = call.actions().has_topic(call.topic()).await?;
-    if let Err(refusal) = call.actions().create_topic(call.topic(), &pairs(&settings.0)?).await {
-        let is_there = refusal.cause == Some(Cause::OtherSettings);
-        let refusal = settings_refusal(refusal);
-        return Err(if is_there { Refusal { status: StatusCode::CONFLICT, ..refusal } } else { refusal });
+    if let Err(error) = call.actions().create_topic(call.topic(), &pairs(&settings.0)?).await {
+        let is_there = error.cause == Some(Cause::OtherSettings);
+        let error = settings_error(error);
+        return Err(if is_there { HttpError { status: StatusCode::CONFLICT, ..error } } else { error });
     }
     Ok(Json::new(&Created { created: call.names[0].clone(), existed: existed.then_some(true) }))
 }
 
-fn settings_refusal(refusal: Refusal) -> Refusal {
-    if refusal.code == "BAD_NAME" { refusal } else { refusal.in_field("settings") }
+fn settings_error(error: HttpError) -> HttpError {
+    if error.code == "BAD_NAME" { error } else { error.in_field("settings") }
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -176,10 +176,10 @@ pub(super) struct Altered {
 
 /// Change settings of a topic
 #[utoipa::path(patch, path = "/v1/topics/{topic}", operation_id = "alterTopic", request_body = Alter)]
-pub(super) async fn alter(call: Call) -> Result<Json<Altered>, Refusal> {
+pub(super) async fn alter(call: Call) -> Result<Json<Altered>, HttpError> {
     let Alter { settings, force } = call.body()?;
     call.actions().sign_in().await?;
-    call.actions().alter_topic(call.topic(), &pairs(&settings.0)?, force).await.map_err(settings_refusal)?;
+    call.actions().alter_topic(call.topic(), &pairs(&settings.0)?, force).await.map_err(settings_error)?;
     Ok(Json::new(&Altered { altered: call.names[0].clone() }))
 }
 
@@ -190,7 +190,7 @@ pub(super) struct Deleted {
 
 /// Delete a topic with its messages and groups
 #[utoipa::path(delete, path = "/v1/topics/{topic}", operation_id = "deleteTopic")]
-pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, Refusal> {
+pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, HttpError> {
     call.client().await?.delete(call.topic()).await?;
     Ok(Json::new(&Deleted { deleted: call.names[0].clone() }))
 }
@@ -221,7 +221,7 @@ pub(super) struct Purged {
 
 /// Remove messages for good
 #[utoipa::path(post, path = "/v1/topics/{topic}/purge", request_body = Purge)]
-pub(super) async fn purge(call: Call) -> Result<Json<Purged>, Refusal> {
+pub(super) async fn purge(call: Call) -> Result<Json<Purged>, HttpError> {
     call.refuse_in_query(&["before", "offset", "partition", "position"])?;
     let Object(Purge { before }) = call.body()?;
     let before = match before {

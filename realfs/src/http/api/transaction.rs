@@ -7,7 +7,7 @@ use super::level::{Level, Strict};
 use super::openapi::{Json, reference, schema};
 use super::position::{Position, one_message, several_messages};
 use super::publish::{IdempotencyKey, id, job};
-use crate::http::answer::Refusal;
+use crate::http::answer::HttpError;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
 use plimsoll_client::wire::Id;
@@ -138,7 +138,7 @@ enum PartResult {
 }
 
 impl Part {
-    async fn add_to(&self, call: &Call, transaction: &mut client::Transaction, index: usize) -> Result<(), Refusal> {
+    async fn add_to(&self, call: &Call, transaction: &mut client::Transaction, index: usize) -> Result<(), HttpError> {
         match self {
             Part::Publish(Object(PublishPart {
                 topic,
@@ -182,9 +182,9 @@ impl Part {
 
 /// Publish, acknowledge and confirm in several topics, all or nothing
 #[utoipa::path(post, path = "/v1/transactions", params(IdempotencyKey), request_body = ToCommit)]
-pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
+pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, HttpError> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "delay_ms", "at_ms"])?;
-    let Object(Transaction { consumer, level, id, parts, .. }) = body::parse(&call.asked.body)?;
+    let Object(Transaction { consumer, level, id, parts, .. }) = body::parse(&call.request.body)?;
     let mut transaction = match call.id(id) {
         Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),
         // Some clients send the header with every request. Without a publish no topic remembers it, and a repetition is refused anyway.
@@ -198,7 +198,7 @@ pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
     }
     let mut client = call.consumer(&consumer).await?;
     let client::Committed { level: reached, results, partitions, duplicate, .. } =
-        client.commit(level.0, &transaction).await.map_err(|error| refusal(&error, &transaction, &parts))?;
+        client.commit(level.0, &transaction).await.map_err(|error| http_error(&error, &transaction, &parts))?;
     Ok(Json::new(&Transacted {
         results: if duplicate { Vec::new() } else { part_results(&parts, &results, &partitions) },
         level: Level(reached),
@@ -225,7 +225,7 @@ fn part_results(parts: &[Part], numbers: &[u64], partitions: &[u32]) -> Vec<Part
 }
 
 /// Finds the part that the broker or the client library has refused.
-fn refusal(error: &Error, transaction: &client::Transaction, parts: &[Part]) -> Refusal {
+fn http_error(error: &Error, transaction: &client::Transaction, parts: &[Part]) -> HttpError {
     let index = match error {
         Error::Broker(refused) => refused.part_index(),
         _ => transaction.wrong_part_index(),
@@ -233,5 +233,5 @@ fn refusal(error: &Error, transaction: &client::Transaction, parts: &[Part]) -> 
     let mut origins =
         parts.iter().enumerate().flat_map(|(index, part)| std::iter::repeat_n(index, part.broker_parts()));
     let index = index.and_then(|index| origins.nth(index));
-    Refusal { field: index.map(|index| format!("parts[{index}]")), ..Refusal::of(error) }
+    HttpError { field: index.map(|index| format!("parts[{index}]")), ..HttpError::of(error) }
 }

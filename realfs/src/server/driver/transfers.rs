@@ -86,7 +86,7 @@ impl Driver<'_> {
         let Some(connection) = self.backend.connections.get_mut(&id) else { return };
         if let Received::Bytes(bytes) = &received {
             self.backend.waiting.received(&mut connection.turn, bytes.len());
-            self.backend.waiting.note_client(id);
+            self.backend.waiting.record_client(id);
         }
         if connection.has_finished_handshake() {
             let names = CertificateNames::of(connection.stream().certificates());
@@ -106,8 +106,8 @@ impl Driver<'_> {
             Received::End => self.tell(Event::InputEnded { connection: id }),
             Received::Plaintext => self.close(id, true),
             Received::Nothing => {}
-            Received::Refused(refusal) => {
-                self.tell_of_refusal(id, refusal);
+            Received::Refused(error) => {
+                self.report_error(id, error);
                 self.backend.cut(id);
             }
             Received::Broken => self.backend.cut(id),
@@ -121,7 +121,7 @@ impl Driver<'_> {
         let is_user = |name: &Option<String>| name.as_ref().is_some_and(|name| self.broker.has_user(name));
         let common = common.filter(|_| !is_user(&dns));
         if is_user(&common) && !self.options.trusts_common_name {
-            self.tell_of_refusal(id, HandshakeError::OnlyCommonName);
+            self.report_error(id, HandshakeError::OnlyCommonName);
         }
         // Either may name a provisioned user that the broker does not know yet.
         for name in dns.into_iter().chain(common.filter(|_| self.options.trusts_common_name)) {
@@ -130,11 +130,11 @@ impl Driver<'_> {
     }
 
     #[cold]
-    fn tell_of_refusal(&mut self, id: ConnectionId, refusal: HandshakeError) {
-        if self.told_refusals.note(refusal, monotonic_ns()) {
+    fn report_error(&mut self, id: ConnectionId, error: HandshakeError) {
+        if self.told_refusals.note(error, monotonic_ns()) {
             let peer = self.backend.connections.get(&id).and_then(|connection| connection.stream().tls_peer());
             let client = peer.map_or("a client".to_owned(), |peer| format!("the client at {peer}"));
-            self.backend.log.warn(format!("{client} {}", refusal.sentence()));
+            self.backend.log.warn(format!("{client} {}", error.message()));
         }
     }
 
@@ -217,12 +217,12 @@ impl Driver<'_> {
             _ if connection.cut => self.backend.flush_later(id),
             Transfer::Sent { bytes, end, rest } => {
                 connection.out.prepend(rest);
-                let (flushed, is_closing) = (connection.note_sent(end, id.0, disk), connection.close);
+                let (flushed, is_closing) = (connection.record_sent(end, id.0, disk), connection.close);
                 self.after_sending(id, bytes, flushed, is_closing);
                 self.backend.receive_later(id);
             }
             Transfer::Handshake(read) => {
-                let received = connection.note_read(read);
+                let received = connection.record_read(read);
                 self.pass_on(id, received);
                 self.backend.flush_later(id);
             }

@@ -44,7 +44,7 @@ pub(super) struct History {
 
 impl History {
     /// A standby of a pair would skip bytes because of this version. Returns why it must not.
-    pub(super) fn note_version(&mut self, name: &str, version: FileVersion, content: &Bytes) -> Option<String> {
+    pub(super) fn record_version(&mut self, name: &str, version: FileVersion, content: &Bytes) -> Option<String> {
         if content.get(version.filled as usize..).is_none_or(|rest| rest.iter().any(|byte| *byte != 0)) {
             return Some(format!("does not end in zeros as {version:?} says"));
         }
@@ -56,7 +56,7 @@ impl History {
         differs.then(|| format!("has other content in {version:?} than in {other:?}"))
     }
 
-    pub(super) fn note_force(&mut self, version: Version) {
+    pub(super) fn record_force(&mut self, version: Version) {
         let term = self.terms.get_mut(&version.epoch).unwrap();
         term.forced = term.forced.max(version.image);
         if version > self.forced {

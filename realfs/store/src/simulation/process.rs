@@ -124,7 +124,7 @@ impl Process {
         let (epoch, mut effects, mut forces) = (self.link.state().epoch, Vec::new(), BTreeMap::new());
         for _ in 0..=self.world.dice.below(3) {
             let change = self.draw_change();
-            self.note_change(&change);
+            self.record_change(&change);
             effects.extend(change);
             let image = {
                 let mut state = self.world.state();
@@ -144,7 +144,7 @@ impl Process {
                 (id, Err(error)) => drop(errors.insert(id, error)),
                 (id, Ok(_)) if forces.contains_key(&id) => {
                     self.world.note(self.link.process, &format!("FORCED {:?}", forces[&id]));
-                    self.world.state().history.note_force(forces[&id]);
+                    self.world.state().history.record_force(forces[&id]);
                 }
                 _ => {}
             }
@@ -213,7 +213,7 @@ impl Process {
         };
         let Outcome::Version(version) = self.run(Effect::Version { file: FILE }).await? else { panic!() };
         let contradiction =
-            version.and_then(|version| self.world.state().history.note_version(name, *version, &content));
+            version.and_then(|version| self.world.state().history.record_version(name, *version, &content));
         if let Some(contradiction) = contradiction {
             self.violation(&format!("P19: {name} {contradiction}"));
         }
@@ -238,7 +238,7 @@ impl Process {
         self.files.iter().map(|(name, content)| (name.clone(), digest(content))).collect()
     }
 
-    fn note_change(&self, effects: &[Effect]) {
+    fn record_change(&self, effects: &[Effect]) {
         let describe = |effect: &Effect| match effect {
             Effect::Write { position, bytes, .. } => format!("Write {} bytes at {position}", bytes.len()),
             other => format!("{other:?}"),

@@ -124,7 +124,7 @@ impl Health {
     }
 
     /// A probe has succeeded.
-    pub(super) fn note_up(&self) {
+    pub(super) fn record_up(&self) {
         let mut state = self.state();
         state.is_probing = false;
         // A job may have been turned away meanwhile.
@@ -134,20 +134,20 @@ impl Health {
     }
 
     /// Returns whether the reason is news.
-    pub(super) fn note_down(&self, probe: Probe, why: &str, retry_after: Option<Duration>) -> bool {
+    pub(super) fn record_down(&self, probe: Probe, why: &str, retry_after: Option<Duration>) -> bool {
         let (now, mut state) = (Instant::now(), self.state());
         let is_news = state.outage.as_ref().is_none_or(|outage| outage.why != why);
         let outage = state.outage.get_or_insert(Outage { since: now, why: String::new(), pause: Duration::ZERO });
         why.clone_into(&mut outage.why);
         outage.pause = (2 * outage.pause).clamp(PROBE_PAUSE_FIRST, PROBE_PAUSE_MAX);
-        let pause = retry_after.map_or(outage.pause, |asked| asked.clamp(PROBE_PAUSE_FIRST, DELAY_MAX));
+        let pause = retry_after.map_or(outage.pause, |requested| requested.clamp(PROBE_PAUSE_FIRST, DELAY_MAX));
         state.next_probe = state.next_probe.max(now + pause);
         (state.needs, state.is_probing) = (state.needs.max(Some(probe)), false);
         is_news
     }
 
     /// The application has run this job to its end. Returns whether that ends an outage.
-    pub(super) fn note_answer(&self, job: Position, is_done: bool) -> bool {
+    pub(super) fn record_answer(&self, job: Position, is_done: bool) -> bool {
         let mut state = self.state();
         state.jobs.remove(&job);
         state.has_confirmed |= is_done;

@@ -85,8 +85,8 @@ impl WebApp {
                 Next::Go(turn) => return Ok(Some(turn)),
                 Next::Wait => thread::sleep(LOOK),
                 Next::Probe(probe) => match self.probe(probe, &is_stopping) {
-                    Ok(()) => self.health.note_up(),
-                    Err(why) => self.note_down(probe, &why, None),
+                    Ok(()) => self.health.record_up(),
+                    Err(why) => self.record_down(probe, &why, None),
                 },
             }
         }
@@ -120,23 +120,23 @@ impl WebApp {
         let verdict = match answer {
             Answer::Abandoned => Verdict::Failed,
             Answer::Unreachable(_) => {
-                self.note_down(Probe::Connect, &reason, None);
+                self.record_down(Probe::Connect, &reason, None);
                 at_once
             }
-            Answer::Response { status: 200..=299, .. } => self.note_answer(task, Verdict::Done),
+            Answer::Response { status: 200..=299, .. } => self.record_answer(task, Verdict::Done),
             Answer::Response { status, .. } if self.reject_on.contains(&status) => {
-                self.note_answer(task, Verdict::Rejected)
+                self.record_answer(task, Verdict::Rejected)
             }
             // A proxy says that its application is gone.
             Answer::Broken(_) | Answer::Response { status: 502 | 504, .. } => {
-                self.note_down(Probe::Request, &reason, None);
+                self.record_down(Probe::Request, &reason, None);
                 Verdict::Interrupted
             }
             Answer::Response { status, retry_after, .. } if self.refuses_all_jobs(status) => {
-                self.note_down(Probe::Request, &format!("{reason}{}", advice(status)), retry_after);
+                self.record_down(Probe::Request, &format!("{reason}{}", advice(status)), retry_after);
                 Verdict::Postponed { delay: self.health.postpone(task.position) }
             }
-            Answer::Response { .. } => self.note_answer(task, Verdict::Failed),
+            Answer::Response { .. } => self.record_answer(task, Verdict::Failed),
         };
         Ending { status, summary: escape::text(&reason), ..Ending::new(verdict, reason) }
     }
@@ -159,15 +159,15 @@ impl WebApp {
         }
     }
 
-    fn note_answer(&self, task: &Task, verdict: Verdict) -> Verdict {
-        if self.health.note_answer(task.position, verdict == Verdict::Done) {
+    fn record_answer(&self, task: &Task, verdict: Verdict) -> Verdict {
+        if self.health.record_answer(task.position, verdict == Verdict::Done) {
             complain("queue work", format_args!("{} takes jobs again", self.endpoint.url));
         }
         verdict
     }
 
-    fn note_down(&self, probe: Probe, why: &str, retry_after: Option<Duration>) {
-        if self.health.note_down(probe, why, retry_after) {
+    fn record_down(&self, probe: Probe, why: &str, retry_after: Option<Duration>) {
+        if self.health.record_down(probe, why, retry_after) {
             let (url, why) = (&self.endpoint.url, escape::text(why));
             complain("queue work", format_args!("{url}: {why}; jobs wait until it takes them"));
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 /// The arguments for it.
 #[derive(clap::Args, Debug)]
-pub(crate) struct Shown {
+pub(crate) struct ViewArgs {
     /// Print an array of JSON objects
     #[arg(long)]
     pub(crate) json: bool,
@@ -22,7 +22,7 @@ pub(crate) struct Shown {
     pub(crate) watch: Option<Duration>,
 }
 
-impl Shown {
+impl ViewArgs {
     /// Prints what `write` makes. With `--watch` it never returns, unless the broker refuses the request.
     pub(crate) fn print(
         &self,
