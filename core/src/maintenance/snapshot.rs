@@ -2,7 +2,7 @@
 //!
 //! The snapshot is a directory in the data directory, and itself a valid data directory. Closed segments are in it as
 //! hard links, so it needs little space and time. It has every message below the durable watermarks, and no group or
-//! work queue is above them, because all marks are noted at the same moment.
+//! work queue is above them, because watermarks and consumers' offsets are noted at the same moment.
 //!
 //! 1. The broker notes what each log has. From now on it removes and packs no segment, and deletes no topic.
 //! 2. It links the files. Then segments may be removed again: the links keep their bytes.
@@ -44,8 +44,8 @@ pub(super) struct Snapshot {
     stage: SnapshotStage,
     /// Tells the running task to end after its current step.
     given_up: Rc<Cell<bool>>,
-    /// Producers wait for the space that the snapshot takes.
-    frees_space: bool,
+    /// Whether the disk is full, and producers wait for the removal of the snapshot.
+    is_space_awaited: bool,
     tasks: Tasks<SnapshotResult>,
 }
 
@@ -55,6 +55,7 @@ enum SnapshotStage {
     No,
     /// Files are being linked. None may be removed.
     Linking(ConnectionId),
+    /// The files that can't be linked, such as the active segments, are being written.
     Filling(ConnectionId),
     /// This connection uses it.
     Complete(ConnectionId),
@@ -73,7 +74,7 @@ impl Snapshot {
         Snapshot {
             stage: SnapshotStage::No,
             given_up: Rc::default(),
-            frees_space: false,
+            is_space_awaited: false,
             tasks: Tasks::new(TaskOwner::Maintenance),
         }
     }
@@ -92,7 +93,7 @@ impl Snapshot {
             SnapshotStage::Removing => return Ok(HandlerOutcome::wait([WakeCondition::Snapshot])),
             _ => return Err(no_snapshot("another backup is being made; try again when it has ended")),
         }
-        // A backup without a partition would in time replace the last one that has it.
+        // Backups that silently lack a partition would in time replace the last backup that has it.
         partitions.check_none_missing()?;
         let log_snapshots: Vec<LogSnapshot> = partitions.by_name().flat_map(Partition::snapshots).collect();
         partitions.logs().for_each(|log| log.keep_files(cx, true));
@@ -102,7 +103,7 @@ impl Snapshot {
         self.tasks.spawn(cx, None, |io| async move {
             let linking = async {
                 link_all(&io, &log_snapshots, &given_up).await?;
-                // Its logs have everything in their own files, so it needs no commit log.
+                // The snapshot's logs have everything in their own files, so its format lists no commit log.
                 let format = add_features(render_format(history.is_some(), false), io.features());
                 snapshot::put(&io, layout::FORMAT, format.into()).await?;
                 if let Some(history) = history {
@@ -115,7 +116,7 @@ impl Snapshot {
         Ok(HandlerOutcome::BLOCKING)
     }
 
-    /// Begins a stage that can be given up anew.
+    /// Begins a stage with a new `given_up` flag, so that an earlier `give_up` does not end its task.
     fn enter(&mut self, stage: SnapshotStage) -> Rc<Cell<bool>> {
         (self.stage, self.given_up) = (stage, Rc::default());
         self.given_up.clone()
@@ -148,17 +149,17 @@ impl Snapshot {
                 });
             }
             Some(SnapshotResult::Filling(operation, filled)) => {
-                self.filled(cx, operation, filled);
-                // A broker that stops removes no snapshot, so nobody may wait for its space.
-                if self.frees_space && matches!(self.stage, SnapshotStage::No) {
-                    self.removed(cx, partitions, Ok(()));
+                self.finish_filling(cx, operation, filled);
+                // While the broker stops, `remove` starts no task, so the waiting producers must be released here.
+                if self.is_space_awaited && matches!(self.stage, SnapshotStage::No) {
+                    self.finish_removal(cx, partitions, Ok(()));
                 }
             }
-            Some(SnapshotResult::Removal(result)) => self.removed(cx, partitions, result),
+            Some(SnapshotResult::Removal(result)) => self.finish_removal(cx, partitions, result),
         }
     }
 
-    fn filled(&mut self, cx: &mut Context, operation: OperationId, filled: Result<(), SnapshotError>) {
+    fn finish_filling(&mut self, cx: &mut Context, operation: OperationId, filled: Result<(), SnapshotError>) {
         let error = match filled {
             Ok(()) if !self.given_up.get() => {
                 self.stage = SnapshotStage::Complete(operation.connection);
@@ -180,20 +181,20 @@ impl Snapshot {
         let given_up = self.enter(SnapshotStage::Removing);
         self.tasks.spawn(cx, None, |io| async move {
             let mut removal = pin!(files::remove_tree(&io, layout::SNAPSHOT));
-            // A removal has one effect at a time. So it can end after any of them.
+            // The removal runs one I/O effect at a time, so none is in flight when it is polled and given up.
             let removal =
                 poll_fn(|context| if given_up.get() { Poll::Ready(Ok(())) } else { removal.as_mut().poll(context) });
             SnapshotResult::Removal(removal.await)
         });
     }
 
-    fn removed(&mut self, cx: &mut Context, partitions: &mut Partitions, result: Result<(), IoError>) {
+    fn finish_removal(&mut self, cx: &mut Context, partitions: &mut Partitions, result: Result<(), IoError>) {
         self.stage = SnapshotStage::No;
         if let Err(error) = result {
             // The next snapshot or the next start tries again.
             cx.report("SNAPSHOT_NOT_REMOVED", [("reason", FieldValue::Text(format!("{error}")))]);
         }
-        if mem::take(&mut self.frees_space) {
+        if mem::take(&mut self.is_space_awaited) {
             for log in partitions.logs() {
                 log.set_full(false);
                 log.set_freeing(false);
@@ -204,7 +205,7 @@ impl Snapshot {
         cx.notify(Notice::Wake(WakeCondition::Snapshot));
     }
 
-    /// The disk is full. Removes the snapshot if there is one, and lets producers wait for that. Returns whether it does.
+    /// The disk is full. Removes the snapshot, and lets producers wait for that. Returns false if there is none.
     pub(super) fn free_space(&mut self, cx: &mut Context, partitions: &Partitions) -> bool {
         match self.stage {
             SnapshotStage::No => return false,
@@ -212,7 +213,7 @@ impl Snapshot {
             SnapshotStage::Complete(_) => self.remove(cx),
             SnapshotStage::Removing => {}
         }
-        self.frees_space = true;
+        self.is_space_awaited = true;
         partitions.logs().for_each(|log| log.set_freeing(true));
         true
     }
@@ -237,7 +238,7 @@ impl Snapshot {
 }
 
 async fn link_all(io: &Io, log_snapshots: &[LogSnapshot], given_up: &Cell<bool>) -> Result<(), SnapshotError> {
-    // The last one may be there if its removal has failed.
+    // The previous snapshot is still there if its removal has failed.
     files::remove_tree(io, layout::SNAPSHOT).await?;
     for path in [layout::SNAPSHOT.into(), layout::in_snapshot(layout::TOPICS), layout::in_snapshot(layout::KNOWN)] {
         io.call(Effect::MakeDir { path }).await?;

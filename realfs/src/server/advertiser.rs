@@ -1,4 +1,4 @@
-//! Chooses the address that the clients of each listener are told, from `--advertise-listener` and `--advertise`.
+//! Chooses the address that each listener advertises to its clients, from `--advertise-listener` and `--advertise`.
 
 use super::advertise;
 use super::listener::Listener;
@@ -10,23 +10,25 @@ use std::net::{IpAddr, SocketAddr};
 struct BoundListener {
     id: ListenerId,
     /// Its value of `--listen`.
-    configured: String,
+    listen_value: String,
     bound: SocketAddr,
 }
 
 impl BoundListener {
-    /// The address that the operator has chosen for its clients. `None`: it is found out.
-    fn chosen<'a>(&self, options: &'a ProcessOptions) -> Option<&'a str> {
+    /// The address that the operator has chosen to advertise for this listener. `None`: the broker derives one.
+    ///
+    /// An `--advertise-listener` with the whole value of `--listen` takes precedence over one with only the port.
+    fn chosen_address<'a>(&self, options: &'a ProcessOptions) -> Option<&'a str> {
         let values = || options.advertised_listeners.iter();
-        let exact = values().find(|value| value.listener == self.configured);
-        match exact.or_else(|| values().find(|value| value.is_for(&self.configured))) {
+        let exact = values().find(|value| value.listener == self.listen_value);
+        match exact.or_else(|| values().find(|value| value.is_for(&self.listen_value))) {
             Some(value) => value.address.as_deref(),
             None => options.advertise.as_deref(),
         }
     }
 }
 
-/// Finds the addresses that the clients of the process's TCP listeners are told.
+/// Finds the addresses that the process's TCP listeners advertise.
 pub(super) struct Advertiser {
     listeners: Vec<BoundListener>,
 }
@@ -35,10 +37,10 @@ impl Advertiser {
     /// `listeners` begins with those of `--listen`, in that order.
     pub(super) fn new(options: &ProcessOptions, listeners: &[Listener]) -> Advertiser {
         let mut tcp = Vec::new();
-        for (configured, listener) in options.listen.iter().zip(listeners) {
+        for (listen_value, listener) in options.listen.iter().zip(listeners) {
             if let Listener::Tcp(_, bound) = listener {
                 let id = ListenerId { position: tcp.len(), port: bound.port() };
-                tcp.push(BoundListener { id, configured: configured.clone(), bound: *bound });
+                tcp.push(BoundListener { id, listen_value: listen_value.clone(), bound: *bound });
             }
         }
         Advertiser { listeners: tcp }
@@ -52,7 +54,7 @@ impl Advertiser {
         local: Option<SocketAddr>,
     ) -> (Option<ListenerId>, Option<&'a str>) {
         match local.and_then(|local| self.listener_at(local)) {
-            Some(listener) => (Some(listener.id), listener.chosen(options)),
+            Some(listener) => (Some(listener.id), listener.chosen_address(options)),
             None => (None, options.advertise.as_deref()),
         }
     }
@@ -63,7 +65,7 @@ impl Advertiser {
         exact.or_else(|| on_port().find(|listener| listener.bound.ip().is_unspecified()))
     }
 
-    /// Where the other broker of a pair is to send the clients of each of its listeners. `link_ip`: where that broker
+    /// The address of each listener, for the other broker of a pair to send clients here. `link_ip`: where that broker
     /// reaches this one. Without `--advertise-listener` one address serves all, and the list is empty.
     pub(super) fn for_partner(
         &self,
@@ -76,7 +78,7 @@ impl Advertiser {
             return addresses;
         }
         for listener in &self.listeners {
-            let address = match listener.chosen(options) {
+            let address = match listener.chosen_address(options) {
                 Some(chosen) => chosen.to_owned(),
                 // No client of the other machine can reach this listener.
                 None if listener.bound.ip().is_loopback() && !link_ip.to_canonical().is_loopback() => continue,

@@ -83,7 +83,7 @@ pub(crate) struct DirectoryHealer {
     /// Whether a watermark may have been replaced, though nothing counts as healed. The last inspection still has the
     /// old file open.
     is_inspection_stale: bool,
-    /// See [`DirectoryInspection::unsaved_history`].
+    /// Whether `history` has removals that its file lacks. See [`DirectoryInspection::unsaved_history`].
     is_history_unsaved: bool,
     /// The directories of the logs that were taken entirely from a copy, and so may lack the markers of transactions.
     pub(super) outdated: OrderedSet<String>,
@@ -111,6 +111,7 @@ struct HealRound<'a> {
     suspects: Vec<Vec<String>>,
     /// What recovery has found, by directory.
     found: OrderedMap<String, &'a LogInspection>,
+    /// The temporary paths that interrupted work, such as a creation or a deletion, has left.
     leftovers: OrderedSet<&'a String>,
     /// Whether recovery could read everything. Then a log that it has not found is missing.
     is_inspected: bool,
@@ -126,20 +127,21 @@ impl DirectoryHealer {
         new_id: LogId,
     ) -> Result<DirectoryHealer, StorageError> {
         let last_run = (own.set, own.served_run());
-        // Only after a clean stop it is certain that a copy has recorded every removal.
-        let has_all =
+        // Only after a clean stop is it certain that a copy has recorded every removal.
+        let has_all_removals =
             |source: &HealSource| source.membership.clean && source.is_of(last_run) && source.history.is_some();
         let (found, fetched) = match history::find(io).await {
             Ok(StoredHistory::InFile(history)) => (Some(history), None),
             Ok(StoredHistory::OnlyInSpare(spare)) => (None, fetch_history(Some(spare), &sources, last_run)),
-            Err(error) if mode == HealMode::Start && !sources.iter().any(has_all) => {
+            Err(error) if mode == HealMode::Start && !sources.iter().any(has_all_removals) => {
                 return Err(history::unreadable(error));
             }
             Ok(StoredHistory::Nowhere) | Err(_) => (None, fetch_history(None, &sources, last_run)),
         };
         let (fetched, from) = fetched.unzip();
+        // The directory was complete in some run, and so was another directory, or a run had an object store.
         let had_copies = own.run > 0 && (!own.alone || own.stored > 0);
-        let mut healing = DirectoryHealer {
+        let mut healer = DirectoryHealer {
             needs_default: had_copies && found.is_none() && fetched.is_none(),
             only: None,
             is_takeover: false,
@@ -159,16 +161,13 @@ impl DirectoryHealer {
         if let Some(from) = from {
             // A full disk is no error here: a start writes the file again when its epoch begins, and can use the
             // reserved space then.
-            healing
-                .replace(layout::HISTORY, healing.history.render(), from)
-                .await
-                .or_else(StorageError::unless_full)?;
+            healer.replace(layout::HISTORY, healer.history.render(), from).await.or_else(StorageError::unless_full)?;
         }
-        healing.history.epoch_mut().last_run = last_run;
+        healer.history.epoch_mut().last_run = last_run;
         if had_copies {
-            healing.heal_root().await?;
+            healer.heal_root().await?;
         }
-        Ok(healing)
+        Ok(healer)
     }
 
     /// The names of the copies that have no epoch in common with the directory.
@@ -281,6 +280,7 @@ impl DirectoryHealer {
     async fn record_unlisted_deletions(&mut self, findings: &DirectoryInspection) {
         let logs = || findings.topics.iter().flat_map(LogInspection::with_queues);
         for path in logs().flat_map(|log| &log.leftovers).chain(&findings.leftovers) {
+            // Only the directory of a log can show a deletion, and not one that a heal was building.
             if layout::left_behind(path).is_none() || path.ends_with(&layout::healing("")) {
                 continue;
             }
@@ -319,7 +319,8 @@ impl DirectoryHealer {
         sort_by_key(&mut suspects, |dirs| dirs.first().map(|topic| !layout::is_of_dead_letters(topic)));
 
         let round = HealRound { suspects, found, leftovers, is_inspected: findings.is_some() };
-        // If the force of a fetched name fails, only the stage tells the next start to renew that name.
+        // Even a single log is staged (see `stage.rs`): if the directory force after a rename fails, only the list of
+        // staged files tells the next start to repeat that rename.
         let needs_stage = round.suspects.iter().any(|dirs| !dirs.is_empty());
         if self.mode == HealMode::Start && needs_stage {
             match self.heal_staged(config, &round).await {
@@ -433,7 +434,8 @@ impl DirectoryHealer {
         files::replace(&self.io, dir, &path, watermark::new_file(&slot).into()).await
     }
 
-    /// The logs of a topic that may lack something. If there are any, the topic's own log is the first.
+    /// The logs of a topic that may lack something. If there are any, the topic's own log is the first. `lane`: the
+    /// `Io` that [`side_by_side`] has given to this future. Reads of a copy join it with [`Io::beside`].
     async fn suspects(
         &self,
         lane: Io,
@@ -481,7 +483,8 @@ impl DirectoryHealer {
         log.segments.iter().find(|segment| may_be_repaired && segment.removed > 0).map(|segment| segment.base)
     }
 
-    /// Heals one log. Returns whether it has everything that the copies have.
+    /// Heals one log. Returns whether it has everything that the copies have. `is_there`: the log exists here, perhaps
+    /// damaged. `is_leaving`: a leftover has its temporary name, as during a deletion.
     async fn heal(
         &mut self,
         config: &Config,
@@ -512,10 +515,11 @@ impl DirectoryHealer {
             return Ok(false);
         }
         let end = log.filter(|log| log.conclusion != Conclusion::Corrupt).map(|log| log.end);
+        // The first offset from which closed segments are read again. Only a repair reads all those of a corrupt log.
         let check_from = log.map_or(0, |log| {
             let damage = log.damage.as_ref().filter(|damage| damage.file.ends_with(layout::LOG_SUFFIX));
-            let rest = if self.mode == HealMode::Start || end.is_some() { u64::MAX } else { 0 };
-            damage.map(|damage| damage.expected).into_iter().chain(self.given_up_from(log)).fold(rest, u64::min)
+            let by_default = if self.mode == HealMode::Start || end.is_some() { u64::MAX } else { 0 };
+            damage.map(|damage| damage.expected).into_iter().chain(self.given_up_from(log)).fold(by_default, u64::min)
         });
         // Without a watermark and a segment nothing says where the log starts, so the log counts as missing.
         let is_gone = async || {
@@ -523,6 +527,7 @@ impl DirectoryHealer {
                 && records::bases(&self.io, dir).await.is_ok_and(|bases| bases.is_empty())
         };
         let is_takeover = self.is_takeover;
+        // Whether stale copies may supply metadata files too: for a missing log, any copy is better than none.
         let takes_stale = match self.mode {
             // A copy that has a log which has not arrived here was ahead, even if it did not count yet.
             HealMode::Start => {
@@ -556,7 +561,7 @@ impl DirectoryHealer {
         };
         let plan = suspect.plan_healing(&self.sources).await?;
         let (files, before) = (plan.files(dir), self.healed.len());
-        let is_requested = match self.mode {
+        let should_heal = match self.mode {
             HealMode::Start => plan.is_complete() && !files.is_empty(),
             HealMode::Repair => {
                 !files.is_empty()
@@ -568,7 +573,7 @@ impl DirectoryHealer {
                 false
             }
         };
-        if is_requested && takes_stale && !suspect.is_new && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        if should_heal && takes_stale && !suspect.is_new && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
             // A stale copy can lack records of an open transaction, which must not commit then (P24). The repair's
             // epoch is written first, because after the heal the log looks intact.
             let mut repaired = history.clone();
@@ -577,7 +582,7 @@ impl DirectoryHealer {
             self.outdated.insert(dir.into());
             RepairMarker::write_outdated(io, &self.outdated).await?;
         }
-        let done = if is_requested {
+        let done = if should_heal {
             suspect.carry_out(&plan, stage, &mut self.aside, &mut self.healed).await
         } else {
             Ok(true)
@@ -610,7 +615,7 @@ impl DirectoryHealer {
             _ if !is_done && plan.fetches_producers() && log.is_some_and(LogInspection::may_lack_publishes) => {
                 Some(HealError::File { path: layout::producers(dir), reason: PRODUCERS_UNREADABLE })
             }
-            // The disk was too full to fetch durable messages, and new messages would get their offsets.
+            // The disk was too full to fetch the durable messages (below `evidence`). New ones would get their offsets.
             Some(end) if is_full && end < plan.evidence => Some(HealError::Short(end)),
             // A copy that could not be read counts as absent.
             Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(HealError::Short),
@@ -651,7 +656,8 @@ impl DirectoryHealer {
             let is_of_last_epoch = source.ancestor(history) == Some(history.epoch()) && source.is_current(history, &id);
             let knows_removals = (is_of_last_epoch && !source.may_lack_forgotten_removals(history))
                 || source.has_known_removals(history);
-            // Within an epoch `heal_growth` fetches the number of partitions too.
+            // A partition that its topic has not grown to here would become a topic of its own. That can't happen
+            // within an epoch, where `heal_growth` fetches the number of partitions too.
             let is_of_lost_growth =
                 source.has_missed_start(history) && metadata_files::is_of_lost_growth(&self.io, &source.io, dir).await;
             if knows_removals
@@ -678,15 +684,15 @@ impl DirectoryHealer {
         }
         let Some(toml) = read_toml(&source.io, dir).await.filter(|toml| toml.index() > 0) else { return false };
         let Some((topic, _)) = address(dir.rsplit('/').next().unwrap_or_default(), &toml) else { return false };
-        let first = names::folder(topic);
+        let first_folder = names::folder(topic);
         let has_topic = async |io: &Io| {
-            read_toml(io, &layout::topic(&first)).await.is_some_and(|first| first.topic_id() == toml.topic_id())
+            read_toml(io, &layout::topic(&first_folder)).await.is_some_and(|first| first.topic_id() == toml.topic_id())
         };
         if has_topic(&self.io).await {
             return false;
         }
         self.history.is_removed(&Removal::of_log(toml.topic_id()))
-            || (!has_topic(&source.io).await && was_deleted(&source.io, &first, toml.topic_id()).await)
+            || (!has_topic(&source.io).await && was_deleted(&source.io, &first_folder, toml.topic_id()).await)
     }
 }
 
@@ -698,6 +704,7 @@ fn fetch_history(spare: Option<History>, sources: &[HealSource], last_run: (LogI
     let of_source = |source: &HealSource| Some((source.history.clone()?, source.name.clone()));
     let of_copy = sources.iter().filter(|source| source.is_of(last_run)).find_map(of_source);
     let Some(spare) = spare else { return of_copy };
+    // The spare is outdated if a copy shows that its epoch ended before the last run. Run 0: it has not ended.
     let has_ended_earlier = |epoch: &Epoch| epoch.is(spare.epoch()) && (1..last_run.1).contains(&epoch.last_run.1);
     let is_outdated = of_copy.as_ref().is_some_and(|(other, _)| other.epochs.iter().any(has_ended_earlier));
     if is_outdated { of_copy } else { Some((spare, layout::HISTORY_SPARE.into())) }

@@ -1,4 +1,4 @@
-//! The settings of a work queue. They stand in `queue.toml`, so a queue has them from the moment at which it has its name.
+//! The settings of a work queue. They are stored in `queue.toml`, so a queue never exists without them.
 
 use super::ledger::Backoff;
 use crate::context::Context;
@@ -19,7 +19,7 @@ use alloc::format;
 /// Invariant: at most one write of the file runs, and a changed setting takes effect only when that write has ended (P3).
 pub(in crate::partition) struct StoredSettings {
     toml: TopicToml,
-    /// A write ends with the CONFIGURE that waits for it, if there is one.
+    /// The task that writes the file. It returns the CONFIGURE request that waits for it, if any, and the new content.
     writes: Tasks<(Option<Operation>, Result<TopicToml, StorageError>)>,
 }
 
@@ -33,6 +33,7 @@ impl StoredSettings {
         &self.toml
     }
 
+    /// Whether the queue has `order=key`: messages of one key are delivered one after the other.
     #[inline]
     pub(in crate::partition) fn is_ordered(&self) -> bool {
         self.toml.queue.get(QueueSetting::Order) == Some(1)
@@ -47,17 +48,19 @@ impl StoredSettings {
         }
     }
 
-    /// The lease for a request that names this one. `None`: that of the queue.
+    /// The length of a lease: the requested one, or else the queue's `lease-ms`.
     #[inline]
-    pub(in crate::partition) fn lease_ms(&self, cx: &Context, named_ms: Option<u64>) -> u64 {
-        named_ms.unwrap_or_else(|| self.toml.queue.get_or_default(QueueSetting::LeaseMs).min(cx.config.lease_ms_max))
+    pub(in crate::partition) fn lease_ms(&self, cx: &Context, requested_ms: Option<u64>) -> u64 {
+        requested_ms
+            .unwrap_or_else(|| self.toml.queue.get_or_default(QueueSetting::LeaseMs).min(cx.config.lease_ms_max))
     }
 
-    /// The lease for a delivery. Redis's consumers name the longest lease, because Redis has none.
+    /// The length of the lease for a delivery. Redis has no leases, so its stream commands request the longest one.
+    /// With `redis-lease=lease` they get the queue's lease instead.
     #[inline]
-    pub(in crate::partition) fn lease_ms_for(&self, cx: &Context, op: &Operation, named_ms: Option<u64>) -> u64 {
-        let is_overruled = op.has_stream_rules && self.toml.queue.get(QueueSetting::RedisLease) == Some(1);
-        self.lease_ms(cx, named_ms.filter(|_| !is_overruled))
+    pub(in crate::partition) fn lease_ms_for(&self, cx: &Context, op: &Operation, requested_ms: Option<u64>) -> u64 {
+        let uses_queue_lease = op.has_stream_rules && self.toml.queue.get(QueueSetting::RedisLease) == Some(1);
+        self.lease_ms(cx, requested_ms.filter(|_| !uses_queue_lease))
     }
 
     pub(super) fn timeout_ms(&self) -> Option<u64> {
@@ -77,7 +80,7 @@ impl StoredSettings {
         Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) }
     }
 
-    /// The values that hold, with the defaults, as CONFIGURE tells them to this caller.
+    /// The settings in effect, including defaults, for the reply to this caller's CONFIGURE.
     pub(super) fn in_effect(
         &self,
         cx: &Context,
@@ -92,13 +95,14 @@ impl StoredSettings {
         all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, None)));
         all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
         all.set(QueueSetting::RetryMaxMs, Some(backoff.longest_ms));
-        // The reply stays as released programs know it, unless these are used.
+        // Older clients don't know the following settings, so the reply lists them only if they are in use.
         for setting in [QueueSetting::TimeoutMs, QueueSetting::Concurrency, QueueSetting::Rate] {
             all.set(setting, self.toml.queue.get(setting).filter(|value| *value > 0));
         }
         if all.get(QueueSetting::Rate).is_none() {
             all.set(QueueSetting::RatePeriodMs, self.toml.queue.get(QueueSetting::RatePeriodMs));
         }
+        // Setting the lease sets `redis-lease` too, so it is listed only after `ENABLE job-details`.
         if !caller.usage().wants_job_details {
             all.set(QueueSetting::RedisLease, None);
         }
@@ -128,7 +132,8 @@ impl StoredSettings {
         self.writes.spawn(cx, None, |io| async move { (configure, store(io, log, toml).await) });
     }
 
-    /// Begins to store that the queue is no longer to be created in the partitions that lack it, unless a write runs.
+    /// Begins to remove `topic_begins` from the file, unless a write runs. While that key is there, a partition without
+    /// the queue looks like an interrupted creation, so a half-deleted queue would be created again.
     pub(super) fn clear_topic_begins(&mut self, cx: &mut Context, journal: &LogHandle) {
         if !self.is_storing() && self.toml.topic_begins.take().is_some() {
             self.store(cx, journal, self.toml.clone(), None);
@@ -140,6 +145,7 @@ impl StoredSettings {
         let (configure, result) = self.writes.resume(task)?;
         match result {
             Ok(toml) if configure.is_some() => self.toml = toml,
+            // `clear_topic_begins` has already changed `self.toml`.
             Ok(_) => {}
             Err(error) => return Some((configure, Err(error))),
         }
