@@ -1,6 +1,6 @@
 //! The client verbs as a person runs them, against the real broker: the binary of this very build.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::process::{Child, Command, Output, Stdio};
 use std::thread;
@@ -202,7 +202,13 @@ fn exit_codes_tell_what_happened() {
     // Somebody who takes the message and hangs up.
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let deaf = thread::spawn(move || drop(listener.accept().unwrap().0.read(&mut [0; 4])));
+    let deaf = thread::spawn(move || {
+        let stream = listener.accept().unwrap().0;
+        for line in BufReader::new(&stream).lines().map(Result::unwrap).take_while(|line| !line.starts_with("PUB")) {
+            let reply = line.strip_prefix("ENABLE").map_or("END 0".into(), |features| format!("ENABLED{features}"));
+            writeln!(&stream, "{reply}").unwrap();
+        }
+    });
     let (code, out, _) = broker.run(&["pub", "x", "--address", &address]);
     assert_eq!(code, 7);
     assert!(out.contains("UNKNOWN 1"), "{out}");
@@ -808,8 +814,9 @@ fn without_room(lease: Duration, full_for: Duration) -> (String, thread::JoinHan
             let verb = line.split(' ').next().unwrap();
             let reply = match verb {
                 "RESERVE" => "MSGX 0 3 time=1 deliveries=1\njob\nEND 1\n",
-                "ENABLE" => "ENABLED causes\n",
+                "ENABLE" => &(line.replace("ENABLE", "ENABLED") + "\n"),
                 "WORKER" | "BUSY" => "OK\n",
+                "PARTITIONS" => "END 0\n",
                 "CONFIGURE" => "CONFIGURED lease-ms=30000\n",
                 _ if now > until => "ERR NOT_RESERVED its lease has run out\n",
                 "EXTEND" => "EXTENDED 0\n",
@@ -817,7 +824,7 @@ fn without_room(lease: Duration, full_for: Duration) -> (String, thread::JoinHan
                     confirms += 1;
                     match first.get_or_insert_with(Instant::now).elapsed() < full_for {
                         true => "ERR DISK_FULL no room\n",
-                        false => "CONFIRMED 1\n",
+                        false => "CONFIRMED 1 DURABLE\n",
                     }
                 }
             };

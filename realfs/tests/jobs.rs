@@ -249,11 +249,12 @@ fn a_worker_does_not_ask_for_the_settings_before_each_message() {
             let verb = line.split(' ').next().unwrap();
             asked += u64::from(verb == "CONFIGURE");
             let reply = match verb {
-                "ENABLE" => "ENABLED causes\n",
+                "ENABLE" => &(line.replace("ENABLE", "ENABLED") + "\n"),
                 "WORKER" => "OK\n",
+                "PARTITIONS" => "END 0\n",
                 "CONFIGURE" => "CONFIGURED lease-ms=3600000\n",
                 "RESERVE" => "MSGX 0 3 time=1 deliveries=1\njob\nEND 1\n",
-                _ => "CONFIRMED 1\n",
+                _ => "CONFIRMED 1 DURABLE\n",
             };
             (&stream).write_all(reply.as_bytes()).unwrap();
         }
@@ -265,42 +266,22 @@ fn a_worker_does_not_ask_for_the_settings_before_each_message() {
     assert!(asked.join().unwrap() <= 1 + begun.elapsed().as_secs());
 }
 
-/// A broker that has one message, and refuses what came with jobs. Returns the requests that it has carried out.
-fn old_broker() -> (String, thread::JoinHandle<Vec<String>>) {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    let serve = move || {
-        let (stream, mut done) = (listener.accept().unwrap().0, Vec::new());
-        for line in BufReader::new(&stream).lines().map_while(Result::ok) {
-            let reply = match line.split(' ').next().unwrap() {
-                "RESERVE" => "MSGX 0 3 time=1 deliveries=1\njob\nEND 1\n",
-                "ABORT" if !line.contains("reason=") => "ABORTED 0\n",
-                "PUBN" => "OK 0 DURABLE\n",
-                _ => "ERR BAD_REQUEST not understood\n",
-            };
-            done.extend((!reply.starts_with("ERR")).then_some(line));
-            (&stream).write_all(reply.as_bytes()).unwrap();
-        }
-        done
-    };
-    (address, thread::spawn(serve))
-}
-
 #[test]
-fn an_older_broker_gets_nothing_for_later_and_keeps_its_workers() {
-    let run = |line: &str| {
-        let (address, done) = old_broker();
+fn an_older_broker_gets_no_message_and_no_worker() {
+    for line in ["pub a --delay 1h", "queue work q --count 1 --exec false"] {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        let requests = thread::spawn(move || {
+            let stream = listener.accept().unwrap().0;
+            let requests = BufReader::new(&stream).lines().map_while(Result::ok);
+            requests.inspect(|_| (&stream).write_all(b"ENABLED duplicates\n").unwrap()).count()
+        });
         let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_plimsoll"));
         let output = command.args(line.split(' ')).args(["--address", &address]).output().unwrap();
-        (output.status.code(), String::from_utf8(output.stderr).unwrap(), done.join().unwrap())
-    };
-    for flags in ["--delay 1h", "--at 2100-01-01 --batch 2", "--header plimsoll-delay=5"] {
-        let (code, error, done) = run(&format!("pub a {flags}"));
-        assert!(code == Some(1) && error.contains("too old") && done.is_empty(), "{flags}: {error} {done:?}");
+        let error = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.code() == Some(6) && error.contains("upgrade it"), "{line}: {error}");
+        assert_eq!(requests.join().unwrap(), 1, "{line}");
     }
-    let (code, error, done) = run("queue work q --count 1 --exec false");
-    assert_eq!(code, Some(0), "{error}");
-    assert_eq!(done, ["RESERVE @default q 1 1000 30000 META", "ABORT @default q 0 1000"]);
 }
 
 #[test]

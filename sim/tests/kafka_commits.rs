@@ -29,9 +29,9 @@ fn filled(partitions: u32) -> Kafka {
 fn with_settings(change: impl FnOnce(&mut Config)) -> Kafka {
     let mut config = plain();
     change(&mut config);
-    let mut h = Harness::with_disk(config, NaiveDisk::default());
+    let mut h = Harness::with_disk(config.clone(), NaiveDisk::default());
     h.start();
-    let mut k = Kafka { client: h.connect(), h, config: plain() };
+    let mut k = Kafka { client: h.connect(), h, config };
     k.expect("CREATE @t", "CREATED t");
     k
 }

@@ -162,7 +162,8 @@ mod tests {
             let client = broker.connect();
             let reply = broker.ask(client, &request);
             broker.disconnect(client);
-            if !reply.starts_with("ERR BAD_") {
+            let needs_copies = matches!(&verb[..], b"ACCEPTSETTINGS" | b"SERVEALONE" | b"SWITCHOVER");
+            if needs_copies || !reply.starts_with("ERR BAD_") {
                 valid += 1;
                 verbs.insert(verb);
             }

@@ -77,19 +77,18 @@ fn scripted(scripts: &'static [&str]) -> String {
         for script in scripts {
             let stream = listener.accept().unwrap().0;
             let mut requests = BufReader::new(&stream).lines().map_while(Result::ok);
-            // The scripts leave out the replies that only let lists show ids.
+            // The scripts leave out the features, and the replies that only let lists show ids.
             let next_request = &mut || {
-                while let Some(request) =
-                    requests.next().filter(|it| it == "ENABLE job-details" || it.starts_with("IDS"))
+                while let Some(request) = requests.next().filter(|it| it.starts_with("ENABLE") || it.starts_with("IDS"))
                 {
-                    let reply = if request.starts_with("IDS") { "END 0\n" } else { "ENABLED\n" };
-                    let _ = (&stream).write_all(reply.as_bytes());
+                    let reply = request.strip_prefix("ENABLE").map_or("END 0".into(), |all| format!("ENABLED{all}"));
+                    let _ = writeln!(&stream, "{reply}");
                 }
             };
             next_request();
             for line in script.split_inclusive('\n') {
                 (&stream).write_all(line.as_bytes()).unwrap();
-                let ends_reply = ["ENABLED", "END", "ERR", "OK"].iter().any(|word| line.starts_with(word));
+                let ends_reply = ["END", "ERR", "OK"].iter().any(|word| line.starts_with(word));
                 if ends_reply {
                     next_request();
                 }
@@ -114,7 +113,7 @@ fn an_http_port_is_recognised() {
 
 #[test]
 fn duplicates_from_a_retry_are_explained() {
-    let address = scripted(&["", "ENABLED causes\nENABLED\nENABLED duplicates\nOK 0 DURABLE duplicate=yes\n"]);
+    let address = scripted(&["END 0\n", "OK 0 DURABLE duplicate=yes\n"]);
     Shell::empty(&[]).ends(
         &format!("plimsoll pub a --producer 1 --retry --address {address}"),
         0,
@@ -123,21 +122,19 @@ fn duplicates_from_a_retry_are_explained() {
 }
 
 #[test]
-fn advice_follows_the_cause_and_only_with_an_older_broker_the_sentence() {
+fn advice_follows_the_cause_and_not_the_sentence() {
     let shell = Shell::empty(&[]);
-    let cases: [(&str, &'static [&str], &str); 7] = [
-        ("topics", &["ENABLED causes\nERR DENIED;cause=sign-in-required who?\n"], "DENIED who?; on the command line"),
-        ("topics", &["ENABLED causes\nERR DENIED;cause=other sign in first\n"], "DENIED sign in first\n"),
-        ("topics", &["ENABLED\nERR DENIED sign in first\n"], "use --user"),
-        ("topics", &["ENABLED causes\nERR BAD_REQUEST;cause=unknown-verb what?\n"], "so upgrade it"),
-        ("topics", &["ERR BAD_REQUEST no\nERR BAD_REQUEST 'TOPICS' is not a verb\n"], "so upgrade it"),
-        ("queue pending q", &["ENABLED causes\nERR NO_GROUP;cause=other none\n"], "`plimsoll queue create`"),
-        ("queue retry q --all", &["ENABLED causes\nENABLED\nERR NO_GROUP;cause=other none\n"], "name no queue"),
+    let cases: [(&str, &'static [&str], &str); 5] = [
+        ("topics", &["ERR DENIED;cause=sign-in-required who?\n"], "DENIED who?; on the command line"),
+        ("topics", &["ERR DENIED;cause=other sign in first\n"], "DENIED sign in first\n"),
+        ("topics", &["ERR BAD_REQUEST;cause=unknown-verb what?\n"], "so upgrade it"),
+        ("queue pending q", &["ERR NO_GROUP;cause=other none\n"], "`plimsoll queue create`"),
+        ("queue retry q --all", &["ERR NO_GROUP;cause=other none\n"], "name no queue"),
     ];
     for (verb, replies, advice) in cases {
         shell.ends(&format!("plimsoll {verb} --address {}", scripted(replies)), 1, advice);
     }
-    let address = scripted(&["ENABLED causes\nEND 0\nERR BAD_REQUEST;cause=other-settings taken\n"]);
+    let address = scripted(&["END 0\nERR BAD_REQUEST;cause=other-settings taken\n"]);
     shell.ends(&format!("plimsoll topic create t --address {address}"), 1, "BAD_REQUEST topic t already exists");
 }
 
@@ -147,18 +144,18 @@ fn a_json_list_is_printed_as_its_parts_arrive() {
     let cases: [(&str, &'static [&str], &str); 3] = [
         (
             "failed",
-            &["ENABLED\nENABLED\nPARTITION name=default index=0\nEND 1\nMSGX 4 1 time=1\nx\nEND 1\nERR STOPPING now\n"],
+            &["PARTITION name=default index=0\nEND 1\nMSGX 4 1 time=1\nx\nEND 1\nERR STOPPING now\n"],
             r#""letter":4"#,
         ),
         (
             "pending",
-            &["ENABLED\nPARTITION name=default index=0\nEND 1\nENABLED\n\
-                 PENDING 4 deliveries=1 state=ready\nEND 1\nPARTITION name=default index=0\nEND 1\nERR STOPPING now\n"],
+            &["PARTITION name=default index=0\nEND 1\n\
+                 PENDING 4 deliveries=1 idleMs=0 state=ready\nEND 1\nPARTITION name=default index=0\nEND 1\nERR STOPPING now\n"],
             r#""offset":4"#,
         ),
         (
             "scheduled",
-            &["ENABLED\nPARTITION name=default index=0\nEND 1\n\
+            &["PARTITION name=default index=0\nEND 1\n\
                  WAITING 4 state=scheduled at=9\nEND 1\nPARTITION name=default index=0\nEND 1\nERR STOPPING now\n"],
             r#""offset":4"#,
         ),

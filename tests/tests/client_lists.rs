@@ -29,7 +29,7 @@ fn keys_are_encoded_as_the_broker_does_it() {
     let mut request = Vec::new();
     let message = Publication { key: Some(&key), ..Publication::new(b"x") };
     encode_publish(&mut request, "default", Level::Durable, &message).expect("a message");
-    assert_eq!(request, [b"PUBN DURABLE 1 key=", &encoded[..], b"\nx\n"].concat());
+    assert_eq!(request, [b"PUBN @default DURABLE 1 key=", &encoded[..], b"\nx\n"].concat());
 
     let reply = [b"MSGX 0 1 time=0 key=", &encoded[..], b"\nx\nEND 1\n"].concat();
     let mut parser = BatchParser::default();
@@ -45,9 +45,11 @@ fn understood<T>(encode: impl FnOnce(&mut Vec<u8>), ask: impl FnOnce(&mut Client
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("an address").to_string();
     let broker = std::thread::spawn(move || {
-        let (mut stream, _) = listener.accept().expect("a client");
-        BufReader::new(&stream).read_line(&mut String::new()).expect("a request");
-        stream.write_all(&bytes).expect("the client reads");
+        let (stream, _) = listener.accept().expect("a client");
+        let mut requests = BufReader::new(&stream).lines().map_while(Result::ok);
+        writeln!(&stream, "{}", requests.next().expect("the features").replace("ENABLE", "ENABLED")).expect("it reads");
+        requests.next().expect("a request");
+        (&stream).write_all(&bytes).expect("the client reads");
     });
     let mut client = Client::connect(&address, Options::default()).expect("somebody listens");
     let answer = ask(&mut client).expect("a reply");

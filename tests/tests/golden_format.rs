@@ -81,7 +81,7 @@ fn a_batch() {
 fn a_record_batch() {
     let (bytes, mut buffer) = (golden("record-batch"), Vec::new());
     let Decoded::Frame(stored) = frame::decode(&bytes, salt()) else { panic!("a frame") };
-    assert_eq!((stored.kind, stored.count, stored.producer()), (Kind::PlainBatch, 2, Some((1 << 63 | 7 << 16, 0))));
+    assert_eq!((stored.kind, stored.count, stored.producer()), (Kind::RecordBatch, 2, Some((1 << 63 | 7 << 16, 0))));
     let plain = stored.unpack(&mut buffer, Decoders::default()).expect("it unpacks");
     let messages: Vec<_> =
         plain.messages().unwrap().map(|(offset, it)| (offset, it.sent_ms, it.key, it.value)).collect();

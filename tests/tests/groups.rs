@@ -77,7 +77,7 @@ fn the_length_of_a_stream_hides_no_dead_letters_of_partitions() {
     let reply = call(redis, "XLEN t.dead");
     assert!(reply.starts_with("-BAD_NAME") && reply.contains("t#1.dead"), "{reply}");
     assert_eq!(call(redis, "XLEN t#1.dead"), ":1");
-    for read in ["XRANGE t.dead - +", "XREAD STREAMS t.dead other 0 0"] {
+    for read in ["XRANGE t.dead - +", "XINFO STREAM t.dead", "XREAD STREAMS t.dead other 0 0"] {
         assert!(call(redis, read).starts_with("-BAD_NAME"), "{read}");
     }
     let all = call(redis, "XREAD STREAMS t.dead t#1.dead 0 0");

@@ -50,7 +50,10 @@ fn messages_come_back_as_they_were_published() {
     for duplicate in [false, true] {
         // The second one is a repetition, and is stored only once.
         let answer = done(&address, "POST /v1/topics/orders/messages", &published);
-        assert_eq!(answer, json!({"offset": 0, "level": "WRITTEN", "duplicate": duplicate}));
+        assert_eq!(
+            answer,
+            json!({"offset": 0, "partition": 0, "position": "0:0", "level": "WRITTEN", "duplicate": duplicate})
+        );
     }
     let several = json!({"messages": [{"value": "b"}, message]});
     assert_eq!(
@@ -412,10 +415,10 @@ fn p5_a_follower_that_reconnects_before_its_first_message_skips_none() {
             .find_map(|line| line.strip_prefix("id: ").map(str::to_owned))
             .unwrap()
     };
-    for offset in ["0", "1"] {
+    for cursor in ["0:1", "0:2"] {
         let id = first_id("");
         done(&address, PUBLISH, &json!({"value": "meanwhile"}));
-        assert_eq!(first_id(&format!("Last-Event-ID: {id}\r\n")), offset);
+        assert_eq!(first_id(&format!("Last-Event-ID: {id}\r\n")), cursor);
     }
 }
 
@@ -444,8 +447,8 @@ fn p15_messages_for_later_are_listed_and_can_be_cancelled() {
     assert_eq!(
         of_queue(&address, "GET", "/scheduled", Value::Null),
         json!({"scheduled": [
-            {"offset": 0, "at_ms": at_ms},
-            {"offset": 3, "at_ms": at_ms},
+            {"offset": 0, "partition": 0, "position": "0:0", "at_ms": at_ms},
+            {"offset": 3, "partition": 0, "position": "0:3", "at_ms": at_ms},
         ]})
     );
 }

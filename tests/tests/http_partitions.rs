@@ -30,10 +30,8 @@ impl Shop {
         ask(&self.address, &format!("{method} /v1/topics/shop{path}"), &body)
     }
 
-    /// Unlike `ask`, this asks for partitions.
     fn done(&self, method: &str, path: &str, body: Value) -> Value {
-        let separator = if path.contains('?') { '&' } else { '?' };
-        done(&self.address, &format!("{method} /v1/topics/shop{path}{separator}partitions=true"), &body)
+        done(&self.address, &format!("{method} /v1/topics/shop{path}"), &body)
     }
 
     fn get(&self, path: &str) -> Value {
@@ -79,16 +77,6 @@ fn a_caller_who_knows_only_offsets_is_refused_and_told_the_cure() {
     let shop = Shop::new(3, &[0, 2]);
     shop.done("PUT", "/queues/q", json!({}));
     for (method, path, body, cure) in [
-        ("POST", "/groups/g/fetch", json!({}), r#""partitions": true"#),
-        ("POST", "/queues/q/reserve", json!({}), r#""partitions": true"#),
-        ("GET", "", Value::Null, "?partitions=true"),
-        ("GET", "/groups", Value::Null, "?partitions=true"),
-        ("GET", "/events", Value::Null, "?partitions=true"),
-        ("DELETE", "/groups/q", Value::Null, "?partitions=true"),
-        ("POST", "/groups/g/seek", json!({"to": "end"}), "?partitions=true"),
-        ("GET", "/messages", Value::Null, "cursor"),
-        ("GET", "/queues/q/failed", Value::Null, "cursor"),
-        ("GET", "/queues/q/scheduled", Value::Null, "position"),
         ("GET", "/messages?offset=0", Value::Null, "cursor"),
         ("GET", "/events?offset=0", Value::Null, "cursor"),
         ("GET", "/queues/q/failed?offset=0", Value::Null, "cursor"),
@@ -118,7 +106,6 @@ fn a_wrong_position_or_cursor_is_refused() {
         ("POST", "/queues/q/discard", json!({"positions": []}), "positions"),
         ("POST", "/queues/q/discard", json!({"positions": null, "text": "a"}), "positions"),
         ("POST", "/purge?partition=1", json!({"before": "end"}), "partition"),
-        ("POST", "/messages?partitions=2", json!({"value": "x"}), "partitions"),
         ("GET", "/messages?cursor=5", Value::Null, "cursor"),
         ("GET", "/messages?offset=0&cursor=start", Value::Null, "cursor"),
     ] {
@@ -244,4 +231,33 @@ fn a_topic_shows_its_partitions_and_one_can_be_purged() {
     assert_eq!((&topic["next"], &topic["partitions"][1]["start"]), (&json!(3), &json!(1)));
     let listed = &done(&shop.address, "GET /v1/topics?partitions=true", &Value::Null)["topics"][2];
     assert_eq!((&listed["topic"], &listed["partition"]), (&json!("shop"), &json!(1)));
+}
+
+#[test]
+fn a_reader_of_dead_letters_gets_all_or_an_error_when_the_topic_grows() {
+    let shop = Shop::new(1, &[]);
+    let add_letter = |log: &str| {
+        shop.done("PUT", log, Value::Null);
+        shop.done("POST", &format!("{log}/messages"), json!({"value": log}))
+    };
+    add_letter(".dead");
+    assert_eq!(positions(&shop.get(".dead/messages?offset=0")["messages"]), ["dead:0"]);
+    shop.done("PATCH", "", json!({"settings": {"partitions": 2}}));
+    add_letter("%230.dead");
+    assert_eq!(positions(&shop.get(".dead/messages")["messages"]), ["dead:0", "0:0"]);
+    // The manual of 0.7.0 adds this to every request.
+    assert_eq!(shop.get(".dead/messages?partitions=true"), shop.get(".dead/messages"));
+    assert_eq!(positions(&shop.get(".dead/messages?position=dead:0")["messages"]), ["dead:0"]);
+    for (method, path, body) in [
+        ("GET", ".dead/messages?offset=0", Value::Null),
+        ("GET", ".dead/events?offset=0", Value::Null),
+        ("POST", ".dead/groups/g/ack", json!({"offset": 0})),
+    ] {
+        assert_eq!(shop.ask(method, path, body).1["code"], "BAD_NAME", "{path}");
+    }
+    for _ in 0..2 {
+        let last = shop.done("POST", ".dead/groups/g/fetch", json!({}))["last"].clone();
+        shop.done("POST", ".dead/groups/g/ack", json!({"position": last}));
+    }
+    assert_eq!(shop.get(".dead/groups")["groups"][0]["committed"], 2);
 }

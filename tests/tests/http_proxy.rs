@@ -103,9 +103,9 @@ fn the_api_the_page_and_events_work_behind_nginx() {
 
     let mut follower = KillOnDrop(signed_in("/v1/topics/default/events").stdout(Stdio::piped()).spawn().unwrap());
     let mut events = BufReader::new(follower.0.stdout.take().unwrap()).lines().map(Result::unwrap);
-    assert!(events.any(|line| line == "id: -1"));
+    assert!(events.any(|line| line == "id: 0:0"));
     expect(signed_in(MESSAGES).args(["--json", r#"{"value": "a"}"#]), 200, r#""offset":0"#);
-    assert!(events.any(|line| line == "id: 0"));
+    assert!(events.any(|line| line == "id: 0:1"));
 
     let button = ["--json", r#"{"topic": "default", "value": "b"}"#, "--header"];
     expect(signed_in("/api/publish").args(button).arg("Origin: https://other.example"), 403, "--http-allow-origin");
@@ -156,7 +156,7 @@ fn only_an_allowed_origin_can_use_the_api_from_a_browser() {
         "seen = []; events = new EventSource('http://{open_page}/v1/topics/default/events');
          for (const kind of ['start', 'message']) events.addEventListener(kind, (event) => seen.push(kind + event.lastEventId))"
     ));
-    browser.wait_for("seen.join() === 'start0'");
+    browser.wait_for("seen.join() === 'start0:1'");
     assert_eq!(Connection::open(open.address()).ask("PUB DURABLE b"), "OK 1 DURABLE");
-    browser.wait_for("seen.join() === 'start0,message1'");
+    browser.wait_for("seen.join() === 'start0:1,message0:2'");
 }

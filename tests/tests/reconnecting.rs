@@ -1,6 +1,7 @@
 //! A proxy without a broker behind it accepts connections and closes them. Clients must not flood it.
 
 use plimsoll_tests::broker::binary;
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::process::{Command, Stdio};
 use std::thread;
@@ -19,7 +20,15 @@ fn assert_backs_off(command: &str) {
         .unwrap();
     let mut connections = 0;
     while connections < 9 && child.try_wait().unwrap().is_none() && begun.elapsed() < Duration::from_secs(60) {
-        connections += usize::from(proxy.accept().is_ok());
+        if let Ok((stream, _)) = proxy.accept() {
+            // A command gives up if it has never reached a broker.
+            if connections == 0 {
+                let mut request = String::new();
+                BufReader::new(&stream).read_line(&mut request).unwrap();
+                (&stream).write_all(request.replace("ENABLE", "ENABLED").as_bytes()).unwrap();
+            }
+            connections += 1;
+        }
         thread::sleep(Duration::from_millis(1));
     }
     let elapsed = begun.elapsed();

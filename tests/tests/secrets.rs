@@ -95,11 +95,16 @@ fn listen(beginning: &'static str, reply: &'static str) -> (String, Receiver<Str
     let listener = TcpListener::bind((BEYOND, 0)).unwrap();
     let (address, (sender, received)) = (listener.local_addr().unwrap().to_string(), channel());
     thread::spawn(move || {
-        for mut stream in listener.incoming().flatten() {
+        for stream in listener.incoming().flatten() {
             let mut lines = BufReader::new(&stream).lines().map_while(Result::ok);
             if let Some(line) = lines.find(|line| line.starts_with(beginning)) {
                 sender.send(line).unwrap();
-                stream.write_all(reply.as_bytes()).unwrap();
+                (&stream).write_all(reply.as_bytes()).unwrap();
+                if beginning == "AUTH "
+                    && let Some(features) = lines.next()
+                {
+                    let _ = writeln!(&stream, "{}", features.replace("ENABLE", "ENABLED"));
+                }
             }
         }
     });

@@ -130,7 +130,7 @@ fn p21_over_http_all_parts_are_done_or_none() {
     let (status, refused) = commit(r#""consumer": "other""#);
     assert_eq!((status, &refused["code"], &refused["field"]), (409, &json!("NOT_RESERVED"), &json!("parts[1]")));
     assert_eq!(commit(r#""consumer": "me", "level": "REPLICATED""#).1["code"], "NO_COPIES");
-    let results = json!([{"offset": 0}, {"confirmed": 1}, {"committed": 1}]);
+    let results = json!([{"offset": 0, "partition": 0, "position": "0:0"}, {"confirmed": 1}, {"committed": 1}]);
     for (results, duplicate) in [(results, false), (json!([]), true)] {
         let expected = json!({"results": results, "level": "DURABLE", "duplicate": duplicate});
         assert_eq!(commit(r#""consumer": "me", "id": "7:1""#), (200, expected));

@@ -95,7 +95,7 @@ pub struct Work {
 /// most about 33 MiB and one piece (P13), and much less if there is no long candidate.
 ///
 /// ```
-/// use plimsoll_core::{format::frame::{self, Kind, Salt}, recovery::search::Search};
+/// use plimsoll_core::format::{frame::{self, Kind, Salt}, search::Search};
 /// let salt = Salt(7);
 /// let mut file = vec![0xff; 100];
 /// frame::encode(&mut file, salt, 12, 10, Kind::Message as u8, 0, |out| out.push(b'x'));
@@ -311,7 +311,7 @@ impl Search {
 /// inverse modulo the CRC polynomial.
 ///
 /// ```
-/// use plimsoll_core::{format::frame::{self, Kind, Salt}, recovery::search::derive_salt};
+/// use plimsoll_core::format::{frame::{self, Kind, Salt}, search::derive_salt};
 /// let mut file = Vec::new();
 /// frame::encode(&mut file, Salt(7), 12, 10, Kind::Message as u8, 0, |out| out.push(b'x'));
 /// assert_eq!(derive_salt(&file), Some(Salt(7)));

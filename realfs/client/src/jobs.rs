@@ -124,9 +124,10 @@ requests! {
         list("WAITING", Some(topic), &[Word::Name(queue), Word::Text("due"), Word::Number(from), Word::Number(max)], "WAITING ", waiting)
     }
 
-    /// Dead letters with their headers, such as `dead-error`. Ask again until the reply is empty.
+    /// Dead letters with their headers, such as `dead-error`. The `position` of each is that of its job, and its
+    /// `offset` counts in the log of the letters. Ask again until the reply is empty.
     fn failed(topic: &str, which: &Failed<'_>, page: FailedPage) -> Batch<'_> {
-        messages("FAILED", Some(topic), &which.around(page.words()), 0)
+        failed(topic, which, page)
     }
 
     /// Gives dead letters back, each to its own work queue alone. Returns their number, without those that are unknown
@@ -198,6 +199,12 @@ impl<T: Transport> Session<T> {
             pairs,
         )
         .await
+    }
+
+    async fn failed(&mut self, topic: &str, which: &Failed<'_>, page: FailedPage) -> Result<Batch<'_>, Error> {
+        let mut letters = self.messages("FAILED", Some(topic), &which.around(page.words()), 0).await?;
+        letters.are_failed_jobs = true;
+        Ok(letters)
     }
 
     async fn settle_letters(

@@ -282,7 +282,8 @@ impl<T: Transport> Session<T> {
         for jobs in by_partition(jobs) {
             let mut request = queue_and_jobs(queue, &jobs);
             request.push(Word::Text(requested.as_str()));
-            let parse = |rest: &[u8]| number_and_level(rest, requested);
+            let parse =
+                |rest: &[u8]| number_and_level(rest, requested).filter(|(count, _)| *count <= jobs.len() as u64);
             let (_, level) = self.ask("CONFIRM", Some(topic), &request, "CONFIRMED ", parse).await?;
             levels.push(level);
         }

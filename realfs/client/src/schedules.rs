@@ -18,7 +18,7 @@ pub struct Recurring<'a> {
     pub zone: &'a str,
     /// Whether a run is left out while a work queue has not finished the previous one.
     pub skips_overlap: bool,
-    /// As [`Job::priority`](crate::Job::priority).
+    /// As [`Publication::priority`](crate::Publication::priority).
     pub priority: u32,
     /// The key of the job.
     pub key: Option<&'a [u8]>,

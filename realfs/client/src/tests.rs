@@ -169,9 +169,9 @@ fn a_request_to_a_broker_that_is_starting_is_sent_again() {
         reply(starting),
         expect("TOPICS\n"),
         reply("END 0\n"),
-        expect("READ @t 0 1\n"),
+        expect("READ @t 0 1 0\n"),
         reply(starting),
-        expect("READ @t 0 1\n"),
+        expect("READ @t 0 1 0\n"),
         reply("MSG 0 a\nEND 1\n"),
         // It does not try forever.
         expect("PING\n"),
@@ -388,11 +388,11 @@ fn fetch_and_read_return_messages_and_gaps() {
     let (address, thread) = broker(vec![
         expect("FETCH @t g 10 50 META\n"),
         Trickle(reply_of_messages()),
-        expect("READ @t 3 1\n"),
+        expect("READ @t 3 1 0\n"),
         reply("ERR OUT_OF_RANGE no\n"),
-        expect("READ @t 7 3\n"),
+        expect("READ @t 7 3 0\n"),
         Send(reply_of_messages()),
-        expect("READ @t 7 3\n"),
+        expect("READ @t 7 3 0\n"),
         reply("MSG 7 x\nEND 2\n"),
         Silence,
     ]);

@@ -101,10 +101,13 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Client(error) if error.is_tls_failure() => (exit::NO_CONNECTION, error.to_string()),
         Failure::Client(error @ Error::HttpPort) => (exit::NO_CONNECTION, error.to_string()),
         Failure::Client(error @ Error::OldBroker { .. }) => (exit::NO_CONNECTION, error.to_string()),
-        Failure::Client(error @ Error::Connect { .. }) => {
-            let usual = || "start a broker with `plimsoll serve`, or name another with --address".to_owned();
-            (exit::NO_CONNECTION, format!("{error}; {}", pair::advice().unwrap_or_else(usual)))
-        }
+        Failure::Client(error @ Error::Connect { .. }) => match pair::advice() {
+            Some(advice) => (exit::UNKNOWN, format!("{error}; {advice}")),
+            None => (
+                exit::NO_CONNECTION,
+                format!("{error}; start a broker with `plimsoll serve`, or name another with --address"),
+            ),
+        },
         Failure::Unknown(message) => (exit::UNKNOWN, message),
         Failure::Client(error) => {
             let is_closed = matches!(error, Error::Disconnected { .. });

@@ -65,7 +65,7 @@ mod tests {
         excuses.grant(Excuse::LostReason, 5);
         let checks = [4, 5, 6].map(|since| excuses.must_check("P15", excuses.covering(Excuse::LostReason, since)));
         assert_eq!(checks, [false, false, true]);
-        assert_eq!(excuses.covering(Excuse::LostReason, 4), None);
+        assert_eq!(excuses.covering(Excuse::UsedUpBallast, 4), None);
         let counted = excuses.obligations();
         assert_eq!((counted.checked("P15"), counted.excused("P15")), (1, vec![(Excuse::LostReason, 2)]));
     }

@@ -209,7 +209,7 @@ fn position(item: &Value) -> Position {
 }
 
 fn parse(position: &Value) -> Position {
-    position.as_str().expect("a text").parse().expect("a position")
+    position.as_str().expect("a text").replace("dead:", "0:").parse().expect("a position")
 }
 
 fn items(list: &Value) -> &[Value] {

@@ -45,7 +45,7 @@ fn reserve(client: &mut Client, count: usize) -> Vec<Position> {
 
 fn failed_jobs(client: &mut Client) -> BTreeSet<Position> {
     let letters = client.failed(ORDERS, &Failed::of("bill"), FailedPage::new(0, 100)).unwrap();
-    messages(letters).map(|letter| letter.failed_job().unwrap()).collect()
+    messages(letters).map(|letter| letter.position()).collect()
 }
 
 fn in_each(partitions: u32, offset: u64) -> Vec<Position> {
@@ -311,6 +311,7 @@ fn an_async_client_keeps_its_partitions_on_a_new_connection() {
 fn a_consumer_of_dead_letters_gets_all_of_them_when_the_topic_grows() {
     let (shop, mut client) = start(1);
     client.create_queue(ORDERS, "bill", SeekTo::Start, &[]).unwrap();
+    client.create("orders.dead", &[]).unwrap();
     let (mut consumer, mut failed, mut seen) = (shop.client(), BTreeSet::new(), Vec::new());
     for partitions in ["1", "3"] {
         client.alter(ORDERS, &[("partitions", partitions)], false).unwrap();
@@ -322,8 +323,9 @@ fn a_consumer_of_dead_letters_gets_all_of_them_when_the_topic_grows() {
         while seen.len() < failed.len() {
             let letters = consumer.fetch("orders.dead", "audit", 1, WAIT_MS, true).unwrap();
             seen.extend(messages(letters).map(|letter| letter.failed_job().unwrap()));
-            let last = letters.last_position().unwrap();
-            consumer.ack("orders.dead", "audit", last, Level::Default).unwrap();
+            if let Some(last) = letters.last_position() {
+                consumer.ack("orders.dead", "audit", last, Level::Default).unwrap();
+            }
         }
     }
     assert_eq!(BTreeSet::from_iter(seen), failed);

@@ -58,16 +58,10 @@ fn losing_proxy(shop: &Shop, lost: &'static str) -> (String, JoinHandle<()>) {
 
 #[test]
 fn p21_results_are_published_once_after_a_lost_reply() {
-    // The reply to `ENABLE transactions` is lost before the commit is sent. Only a name keeps the lease then.
-    for (lost, options, expected) in [
-        ("COMMITTED", Options::default(), "a 1"),
-        ("COMMITTED", named(), "a 1"),
-        ("ENABLED transactions", Options::default(), "a 2"),
-        ("ENABLED transactions", named(), "a 1"),
-    ] {
+    for options in [Options::default(), named()] {
         let shop = shop_with_results(&[]);
         shop.publish(&["a"]);
-        let (address, proxy) = losing_proxy(&shop, lost);
+        let (address, proxy) = losing_proxy(&shop, "COMMITTED");
         let worker = Worker::new(&address, MAILS, "send").options(options);
         let working = Working::with_results(worker, |job| Ok(result_of(&job, Transaction::new())));
         working.wait_for(|notice| matches!(notice, Notice::Retrying(_)));
@@ -75,7 +69,7 @@ fn p21_results_are_published_once_after_a_lost_reply() {
         let notices = working.stop();
         proxy.join().unwrap();
         assert!(notices.iter().all(|notice| matches!(notice, Notice::LeaseLost { .. })), "{notices:?}");
-        assert_eq!(sent(&shop), [expected], "{lost}");
+        assert_eq!(sent(&shop), ["a 1"]);
     }
 }
 

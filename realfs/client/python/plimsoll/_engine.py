@@ -12,7 +12,7 @@ from ._connector import Connector
 from ._consumer import Consumer, Deliveries
 from ._errors import CannotConnect, ConnectionLost, Refused
 from ._levels import Callers, Unforced
-from ._position import Location, Log, Target, locate
+from ._position import Location, LogName, Target, locate
 from ._protocol import TEMPORARY, Level, Request
 from ._reader import Reader
 from ._requests import partitions
@@ -74,15 +74,21 @@ class Engine:
 
     def read(self, topic: str | None, offset: Location, max: int, wait_ms: int) -> Steps[Deliveries]:
         first = locate(offset)
-        yield from self._check_offsets(topic, first)
+        if not isinstance(topic, LogName) or first.log.partition is not None:
+            yield from self._check_offsets(topic, first)
         return (yield from self._consumer.read(topic, first, max, wait_ms))
 
     def _check_offsets(self, topic: str | None, target: Target) -> Steps[None]:
-        """The broker takes a bare offset in `shop.dead` for one of that very log, also if `shop` has grown."""
-        if topic is None or not topic.endswith(".dead") or not target.offsets or target.log != Log():
+        """If `shop` has grown, the broker picks one log of `shop.dead` for a bare offset, and for partition 0."""
+        partition, log_name = target.log
+        if topic is None or not topic.endswith(".dead") or not target.offsets or log_name is not None or partition:
             return
-        if any(log.name != topic for log in (yield from self.ask(partitions(topic)))):
-            raise ValueError(f"{topic} has several logs, so an offset names no letter; pass the message itself")
+        logs = yield from self.ask(partitions(topic))
+        if partition is None and any(log.name != topic for log in logs):
+            advice = "pass the message itself, or read each name that partitions() lists"
+            raise ValueError(f"{topic} has several logs, so an offset names no letter; {advice}")
+        if partition == 0 and sum(log.number == 0 for log in logs) > 1:
+            raise ValueError(f"{topic} has two logs for partition 0, so that position names no letter; pass the message itself")
 
     def force(self, request: Request[Level]) -> Steps[Level]:
         try:

@@ -48,6 +48,12 @@ class Log(NamedTuple):
         return all(mine is None or theirs is None or mine == theirs for mine, theirs in zip(self, other, strict=False))
 
 
+class LogName(str):
+    """A name that `partitions` has listed. It means one log, even if it is also the name of all dead letters."""
+
+    __slots__ = ()
+
+
 class Located:
     """A result that tells where a message is. Calls that take an offset take such a result too."""
 

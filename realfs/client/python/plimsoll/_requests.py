@@ -10,7 +10,7 @@ from typing import Callable, Literal, NamedTuple, Optional, TypeVar, Union
 from . import _arguments as check
 from ._arguments import Omitted, escaped, field_name, formatted, integer, name, word
 from ._errors import Refused
-from ._position import Location, Target, by_log, locate
+from ._position import Location, LogName, Target, by_log, locate
 from ._protocol import (
     Buffer,
     Gap,
@@ -244,7 +244,7 @@ def topics() -> Request[list[dict[str, str]]]:
 def partitions(topic: str) -> Request[list[Partition]]:
     def partition(text: str) -> Partition:
         found = fields(text)
-        return Partition(found["name"], int(found["index"]))
+        return Partition(LogName(found["name"]), int(found["index"]))
 
     return ask_list("PARTITIONS", topic, [], "PARTITION ", partition)
 

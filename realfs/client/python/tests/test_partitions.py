@@ -80,6 +80,8 @@ class Blocking(Case):
                 client.ack("audit", letter, topic="t.dead")
         self.assertRaisesRegex(ValueError, "pass the message", client.ack, "audit", 0, topic="t.dead")
         self.assertRaisesRegex(ValueError, "pass the message", client.read, 0, topic="t.dead")
+        self.assertRaisesRegex(ValueError, "two logs", client.ack, "audit", Position(0, 0), topic="t.dead")
+        self.assertEqual(sum(len(client.read(0, topic=log)) for log in client.partitions("t.dead")), len(published))
         self.assertEqual({each.partition for each in published}, {0, 1, 2})
         self.assertEqual([group["lag"] for group in client.groups("t.dead")], ["0"] * 4)
         self.assertEqual(client.retry("q", topic="t", jobs=client.failed("q", topic="t")), len(published))

@@ -40,11 +40,18 @@ pub struct Message<'a> {
     attributes: &'a [u8],
     /// See [`Position::bare`].
     has_bare_position: bool,
+    /// It is from a list of failed jobs.
+    is_failed_job: bool,
 }
 
 impl<'a> Message<'a> {
-    /// Its partition and its offset.
+    /// Its partition and its offset. In the list of `failed` it is [`Message::failed_job`], because a job has one name.
     pub fn position(&self) -> Position {
+        if self.is_failed_job
+            && let Some(job) = self.failed_job()
+        {
+            return job;
+        }
         if self.has_bare_position { Position::bare(self.offset) } else { Position::new(self.partition, self.offset) }
     }
 
@@ -287,6 +294,7 @@ impl BatchParser {
             sources: &self.sources,
             messages: self.messages,
             is_topic_bare: self.is_topic_bare,
+            are_failed_jobs: false,
             reply,
         }
     }
@@ -299,12 +307,13 @@ pub struct Batch<'a> {
     sources: &'a [Source],
     messages: u64,
     is_topic_bare: bool,
+    pub(crate) are_failed_jobs: bool,
     reply: &'a [u8],
 }
 
 impl<'a> Batch<'a> {
     pub(crate) const EMPTY: Batch<'a> =
-        Batch { entries: &[], sources: &[], messages: 0, is_topic_bare: false, reply: &[] };
+        Batch { entries: &[], sources: &[], messages: 0, is_topic_bare: false, are_failed_jobs: false, reply: &[] };
 
     /// How many messages there are, without gaps.
     pub fn messages(&self) -> u64 {
@@ -356,7 +365,7 @@ impl<'a> Batch<'a> {
 
     /// The messages and gaps, in order.
     pub fn iter(&self) -> impl Iterator<Item = Delivered<'a>> + use<'a> {
-        let reply = self.reply;
+        let (reply, is_failed_job) = (self.reply, self.are_failed_jobs);
         let part = move |(from, to): (u32, u32)| &reply[from as usize..to as usize];
         self.entries.iter().map(move |entry| match *entry {
             Entry::Message { partition, is_bare, offset, attributes, value } => Delivered::Message(Message {
@@ -365,6 +374,7 @@ impl<'a> Batch<'a> {
                 value: part(value),
                 attributes: part(attributes),
                 has_bare_position: is_bare,
+                is_failed_job,
             }),
             Entry::Gap { first, next } => Delivered::Gap { first, next },
         })

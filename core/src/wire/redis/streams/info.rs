@@ -32,9 +32,12 @@ pub(super) fn xinfo(setup: Setup, words: &mut StreamWords<'_>) -> Parsed {
         b"STREAM" => {
             let (key, is_full) = (words.key()?, words.takes("FULL"));
             let max = if is_full && words.takes("COUNT") { words.count()? } else { FULL_MAX };
-            script(setup, async move |run, out| match is_full {
-                true => run.full(out, &key, if max == 0 { u64::MAX } else { max }).await,
-                false => run.stream(out, &key).await,
+            script(setup, async move |run, out| {
+                run.check_has_all_dead_letters(&[&key]).await?;
+                match is_full {
+                    true => run.full(out, &key, if max == 0 { u64::MAX } else { max }).await,
+                    false => run.stream(out, &key).await,
+                }
             })
         }
         b"GROUPS" => {

@@ -179,7 +179,7 @@ fn a_damaged_object_fails_its_reads_and_is_healed_by_the_right_bytes() {
         let mut process = Process::new(&address(&dir));
         assert_eq!(compare_all(&mut process), damage.starts_with("flip"), "only a read finds a flipped bit");
         let error = process.run(Effect::Read { file: LOG, position: 4990, length: 20 }).unwrap_err();
-        assert!(error.kind == IoErrorKind::Other && error.detail.contains("content/1"), "{damage}: {error}");
+        assert!(error.kind == IoErrorKind::LostContent && error.detail.contains("content/1"), "{damage}: {error}");
         assert_eq!(process.content("short"), b"short");
         assert!(!compare_all(&mut process), "{damage}");
         process.claim();
