@@ -58,7 +58,7 @@ fn messages_come_back_as_they_were_published() {
     let several = json!({"messages": [{"value": "b"}, message]});
     assert_eq!(
         done(&address, "POST /v1/topics/orders/messages", &several),
-        json!({"offset": 1, "level": "DURABLE", "count": 2, "duplicate": false})
+        json!({"offset": 1, "partition": 0, "position": "0:1", "level": "DURABLE", "count": 2, "duplicate": false})
     );
     let read = done(&address, "GET /v1/topics/orders/messages?offset=0&max=10", &Value::Null);
     assert_eq!(offsets(&read), [0, 1, 2]);

@@ -110,7 +110,7 @@ fn the_api_the_page_and_events_work_behind_nginx() {
     let button = ["--json", r#"{"topic": "default", "value": "b"}"#, "--header"];
     expect(signed_in("/api/publish").args(button).arg("Origin: https://other.example"), 403, "--http-allow-origin");
     expect(signed_in("/api/publish").args(button).arg(format!("Origin: https://{HOST}:8443")), 200, r#""offset":1"#);
-    assert!(events.any(|line| line == "id: 1"));
+    assert!(events.any(|line| line == "id: 0:2"));
 }
 
 #[test]

@@ -133,45 +133,6 @@ fn an_id_or_a_key_comes_before_the_id_of_an_entry() {
     }
 }
 
-/// Passes one connection on, and makes the broker refuse a search as 0.6.19 does: it has one word too many.
-fn proxy_without_search(listener: &TcpListener, broker: &str) {
-    let (client, broker) = (listener.accept().unwrap().0, TcpStream::connect(broker).unwrap());
-    thread::scope(|scope| {
-        scope.spawn(|| io::copy(&mut &broker, &mut &client));
-        for line in BufReader::new(&client).lines().map_while(Result::ok) {
-            let is_search = line.starts_with("JOB ") && line.split(' ').count() > 3;
-            writeln!(&broker, "{line}{}", if is_search { " unknown" } else { "" }).unwrap();
-        }
-        _ = broker.shutdown(Shutdown::Both);
-    });
-}
-
-#[test]
-fn a_search_with_an_older_broker_says_to_upgrade_it() {
-    let data = tempfile::tempdir().unwrap();
-    let broker = Broker::start(data.path(), &[]);
-    for words in ["topic create t", "queue create q @t", "pub @t x --key anna --id order-1"] {
-        says(&broker, words, &[]);
-    }
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (proxy, address) = (listener.local_addr().unwrap().to_string(), broker.address());
-    let job = |name: &str| {
-        let output = thread::scope(|scope| {
-            scope.spawn(|| proxy_without_search(&listener, address));
-            run(["job", "@t", name, "--address", &proxy])
-        });
-        (output.status.code(), String::from_utf8(output.stderr).unwrap())
-    };
-    let advice = "plimsoll job: this broker is too old to search by key, or by an id outside the dedup window; \
-                  upgrade it to 0.6.20 or later\n";
-    for name in ["anna", "--key=anna", "--id=other", "0-1"] {
-        assert_eq!(job(name), (Some(1), advice.to_owned()), "{name}");
-    }
-    for name in ["order-1", "0:0"] {
-        assert_eq!(job(name), (Some(0), String::new()), "{name}");
-    }
-}
-
 #[test]
 fn what_cannot_be_done_with_jobs_is_explained() {
     let data = tempfile::tempdir().unwrap();

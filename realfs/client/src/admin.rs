@@ -166,7 +166,7 @@ requests! {
         ask("SCRUB", None, if now { &[Word::Text("NOW")] } else { &[] }, "SCRUB ", scrub_status)
     }
 
-    /// All topics, with an entry for each partition. It includes those that the broker does not serve because they are damaged.
+    /// All topics, with an entry for each partition. It includes those that are damaged and not served.
     fn topics() -> Vec<TopicSummary> {
         list("TOPICS", None, &[], "TOPIC ", topic_summary)
     }

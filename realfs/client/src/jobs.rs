@@ -116,12 +116,24 @@ requests! {
 
     /// The jobs of a work queue that are not due. Page through them as through `pending`.
     fn scheduled(topic: &str, queue: &str, from: u64, max: u64) -> Vec<Waiting> {
-        list("WAITING", Some(topic), &[Word::Name(queue), Word::Text("scheduled"), Word::Number(from), Word::Number(max)], "WAITING ", waiting)
+        list(
+            "WAITING",
+            Some(topic),
+            &[Word::Name(queue), Word::Text("scheduled"), Word::Number(from), Word::Number(max)],
+            "WAITING ",
+            waiting,
+        )
     }
 
     /// The same for those that are due, and were never delivered.
     fn due(topic: &str, queue: &str, from: u64, max: u64) -> Vec<Waiting> {
-        list("WAITING", Some(topic), &[Word::Name(queue), Word::Text("due"), Word::Number(from), Word::Number(max)], "WAITING ", waiting)
+        list(
+            "WAITING",
+            Some(topic),
+            &[Word::Name(queue), Word::Text("due"), Word::Number(from), Word::Number(max)],
+            "WAITING ",
+            waiting,
+        )
     }
 
     /// Dead letters with their headers, such as `dead-error`. The `position` of each is that of its job, and its

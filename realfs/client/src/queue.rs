@@ -226,7 +226,13 @@ requests! {
 
     /// Makes a reserved job a dead letter at once, without retries. When this returns, that survives a power loss.
     fn reject(topic: &str, queue: &str, job: Position, reason: &str) -> () {
-        ask("REJECT", Some(topic), &with_reason(&[Word::Name(queue), Word::Position(job)], reason), "REJECTED ", is(job))
+        ask(
+            "REJECT",
+            Some(topic),
+            &with_reason(&[Word::Name(queue), Word::Position(job)], reason),
+            "REJECTED ",
+            is(job),
+        )
     }
 
     /// Lets a job run now that is scheduled, or waits for a retry. Returns false if it did not wait for a time.
@@ -253,7 +259,13 @@ requests! {
 
     /// Extends a lease: it now ends `lease_ms` from now.
     fn extend(topic: &str, queue: &str, job: Position, lease_ms: u64) -> () {
-        ask("EXTEND", Some(topic), &[Word::Name(queue), Word::Position(job), Word::Number(lease_ms)], "EXTENDED ", is(job))
+        ask(
+            "EXTEND",
+            Some(topic),
+            &[Word::Name(queue), Word::Position(job), Word::Number(lease_ms)],
+            "EXTENDED ",
+            is(job),
+        )
     }
 
     /// Ends another consumer's lease. The job can be reserved again at once.
@@ -272,7 +284,13 @@ requests! {
     /// The broker limits the length of a reply. So fewer than `max` jobs don't mean that these are all: ask again,
     /// from after the last one, until the reply is empty.
     fn pending(topic: &str, queue: &str, from: u64, max: u64) -> Vec<PendingStatus> {
-        list("PENDING", Some(topic), &[Word::Name(queue), Word::Number(from), Word::Number(max)], "PENDING ", pending_message)
+        list(
+            "PENDING",
+            Some(topic),
+            &[Word::Name(queue), Word::Number(from), Word::Number(max)],
+            "PENDING ",
+            pending_message,
+        )
     }
 }
 

@@ -165,11 +165,6 @@ fn search(client: &mut Client, topic: &str, logs: Vec<Log>, requested: JobSearch
     };
     let found = client.search_jobs(topic, requested.on_progress(&show_progress));
     progress.finish_and_clear();
-    // A broker before 0.6.20 takes the key and the id for a syntax error.
-    if found.as_ref().is_err_and(|error| error.is(Code::BadRequest)) {
-        let message = "this broker is too old to search by key, or by an id outside the dedup window";
-        return Err(Failure::Refused(format!("{message}; upgrade it to 0.6.20 or later")));
-    }
     let FoundJobs { steps, left_out, .. } = found?;
     if left_out > 0 {
         complain("job", format_args!("{left_out} older ones are left out; raise --last to see them"));

@@ -36,7 +36,7 @@ fn lease(text: &str) -> Result<Duration, String> {
     })
 }
 
-/// The settings of a queue, as the broker lists them. There are none if it is too old, or the queue does not exist yet.
+/// The settings of a queue, as the broker lists them. There are none if the queue does not exist yet.
 #[derive(Default)]
 pub(super) struct Settings(pub(super) Vec<(String, String)>);
 
