@@ -1,9 +1,7 @@
 //! The commands around jobs that docs/work-queues.md does not show, with the real program.
 
 use plimsoll_tests::broker::{Broker, run};
-use std::io::{self, BufRead, BufReader, Write};
-use std::net::{Shutdown, TcpListener, TcpStream};
-use std::{fs, thread};
+use std::fs;
 
 /// Standard output and standard error of a command, whose words have spaces between them.
 fn says(broker: &Broker, words: &str, more: &[&str]) -> (String, String) {
