@@ -6,8 +6,9 @@ use super::fields::{Consumer, Destination, LeaseMs, Max, Offset, WaitMs, present
 use super::form::Messages;
 use super::job_list::{self, JobList, ListedJob};
 use super::level::{Level, Strict};
+use super::offsets::{one_message, several_messages};
 use super::openapi::Json;
-use super::position::{Position, one_message, several_messages};
+use super::position::Position;
 use crate::http::answer::HttpError;
 use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};

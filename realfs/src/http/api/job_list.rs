@@ -2,7 +2,8 @@
 
 use super::call::Call;
 use super::fields::{Max, Offset};
-use super::position::{Position, check_takes_offsets};
+use super::offsets::check_takes_offsets;
+use super::position::Position;
 use crate::http::answer::HttpError;
 use plimsoll_client::{self as client, AsyncClient, Code, Error, PendingStatus, Waiting};
 use serde::Deserialize;

@@ -2,8 +2,9 @@
 
 use super::call::Call;
 use super::fields::{Consumer, Max, Offset, present};
+use super::offsets::one_message;
 use super::openapi::Json;
-use super::position::{Position, one_message};
+use super::position::Position;
 use crate::http::answer::HttpError;
 use crate::http::body::Object;
 use hyper::StatusCode;

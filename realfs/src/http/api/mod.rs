@@ -19,6 +19,7 @@ mod job_list;
 mod jobs;
 mod kafka_transactions;
 mod level;
+mod offsets;
 mod openapi;
 mod pool;
 mod position;
