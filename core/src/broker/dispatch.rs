@@ -75,7 +75,10 @@ impl Broker {
             Notice::Damaged => maintenance.heal_for_readers(cx, partitions),
             Notice::CloseFiles(files) => {
                 sessions.let_go_of(cx, &files);
-                files.into_iter().for_each(|file| cx.io.close(file));
+                for file in files {
+                    partitions.storage().forget_unpacked(file);
+                    cx.io.close(file);
+                }
             }
             Notice::LogClosed(key) => sessions.callers().for_each(|caller| caller.usage().forget_log(key)),
             Notice::QueueDeleted(partition) => {

@@ -161,6 +161,15 @@ impl UnpackedCache {
         shared.trim();
     }
 
+    /// Drops the batches of a segment file that nobody can read any more.
+    pub(super) fn forget(&self, file: FileId) {
+        let shared = &mut *self.0.borrow_mut();
+        for (_, window) in shared.windows.extract_if(ending_after(file, 0), |_, _| true) {
+            shared.by_rank.remove(&window.rank);
+            shared.bytes.set(shared.bytes.bytes() - window.memory);
+        }
+    }
+
     /// Whether a task has the permit.
     pub(super) fn is_busy(&self) -> bool {
         !self.0.borrow().permits.is_empty()

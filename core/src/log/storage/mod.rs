@@ -17,6 +17,7 @@ use super::sidecar::IndexCache;
 use super::unpacked::UnpackedCache;
 use crate::budget::memory::{Memory, MemoryCategory};
 use crate::config::Config;
+use crate::effect::FileId;
 use crate::format::deleted_streams::DeletedStreams;
 use crate::io::Io;
 use alloc::rc::Rc;
@@ -84,6 +85,11 @@ impl LogStorage {
     /// Limits the memory for the indexes of closed segments.
     pub(crate) fn bound_indexes(&self, bytes_max: u64) {
         self.indexes.bound(bytes_max);
+    }
+
+    /// Drops the decompressed batches of a segment that was removed or replaced.
+    pub(crate) fn forget_unpacked(&self, file: FileId) {
+        self.unpacked.forget(file);
     }
 
     /// Drops decompressed batches until they fit into the memory that is left.
