@@ -5,6 +5,7 @@ use crate::effect::{FieldValue, Report};
 use crate::format::frame::LogId;
 use crate::format::history::Removal;
 use crate::format::topic_file::TopicToml;
+use crate::format::watermark::SEQUENCE_UNFINISHED;
 use crate::format::{layout, names};
 use crate::io::reading::{list_or_nothing, list_with_retry};
 use crate::io::{Io, IoResult, StorageError};
@@ -47,7 +48,7 @@ pub(crate) async fn judge(io: &Io, findings: &mut DirectoryInspection) {
                 findings.missing_partitions.push(folder);
             } else if missing.contains(&index) {
                 findings.condemn(&layout::topic(&folder), MISSING_LOG, 0);
-            } else if index > 0 || !keeps_legacy_file {
+            } else if (index > 0 || !keeps_legacy_file) && !must_stay_pending(findings, description, index) {
                 // This is the migration too. Any mix of old and new files gives the same topic, so a crash is harmless.
                 update(findings, &folder, |own| description.toml(index, own));
             }
@@ -56,6 +57,20 @@ pub(crate) async fn judge(io: &Io, findings: &mut DirectoryInspection) {
     }
     findings.stray_partitions = strays.into_iter().collect();
     findings.descriptions = topics.into_iter().map(|topic| topic.description).collect();
+}
+
+/// Whether a partition must not yet store the number that commits it, because a power loss during this start can
+/// still undo the creation of partition 0 (crash story: *the creation that was undone*). It belongs to its topic all
+/// the same, and the next start writes the number.
+fn must_stay_pending(findings: &DirectoryInspection, topic: &TopicDescription, index: u32) -> bool {
+    let find = |index| {
+        let folder = topic.folder(index);
+        let at = findings.topics.binary_search_by(|log| log.name.cmp(&folder)).ok()?;
+        Some(&findings.topics[at])
+    };
+    let (Some(first), Some(partition)) = (find(0), find(index)) else { return false };
+    let is_pending = partition.toml.partition.is_some() && partition.toml.settings.partitions() <= index;
+    is_pending && first.slots.anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
 }
 
 /// Gives all dead-letter logs of a topic the settings that an interrupted ALTER has committed.
