@@ -178,10 +178,11 @@ impl Broker {
 
     /// Passes the result of an effect to its owner.
     pub(super) fn completed(&mut self, id: EffectId, result: IoResult) {
-        let Broker { cx, partitions, maintenance, replication, .. } = self;
+        let Broker { cx, partitions, maintenance, replication, directory_forces, .. } = self;
         if let Some(replication) = replication {
             replication.completed(cx, id, result.as_ref().err().map(|error| error.kind));
         }
+        let Some(result) = directory_forces.completed(&cx.io, id, result) else { return };
         let Some((owner, result)) = cx.io.complete(id, result).filter(|_| !cx.has_ended()) else { return };
         match (owner, result.map(|result| result.map(|_| ()))) {
             (EffectOwner::Task(task), _) => self.resume(task),

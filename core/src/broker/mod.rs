@@ -44,6 +44,7 @@ use crate::event::{Event, Now};
 use crate::format::compression::Decoders;
 use crate::format::layout;
 use crate::io::TaskOwner;
+use crate::io::directory_forces::DirectoryForces;
 use crate::maintenance::Maintenance;
 use crate::maintenance::replication::Replication;
 use crate::pair::{Decision, LinkTarget, Pair, PairStatus, Primary, Standby, StandbySettings};
@@ -99,6 +100,7 @@ pub struct Broker {
     dead_letters: DeadLetters,
     schedules: Schedules,
     tasks: Tasks<BrokerTaskResult>,
+    directory_forces: DirectoryForces,
 }
 
 /// The result of one of the broker's own tasks.
@@ -141,6 +143,7 @@ impl Broker {
             published: PublishedBytes::default(),
             dead_letters: DeadLetters::default(),
             tasks: Tasks::new(TaskOwner::Broker),
+            directory_forces: DirectoryForces::default(),
         })
     }
 
@@ -337,9 +340,10 @@ impl Broker {
             self.dispatch();
         }
         self.settle();
+        let mut backend = self.directory_forces.watch(effects);
         match &mut self.replication {
-            Some(replication) => replication.drain(&mut self.cx, effects),
-            None => self.cx.io.drain(effects),
+            Some(replication) => replication.drain(&mut self.cx, &mut backend),
+            None => self.cx.io.drain(&mut backend),
         }
     }
 

@@ -5,6 +5,7 @@
 //! waits for it, with a waker that does nothing. A power loss can happen at every `await`, and nowhere else in a task.
 
 pub(crate) mod compute;
+pub(crate) mod directory_forces;
 pub(crate) mod opened;
 pub(crate) mod reading;
 mod storage_error;
