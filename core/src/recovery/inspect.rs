@@ -526,6 +526,19 @@ pub struct DirectoryInspection {
 }
 
 impl DirectoryInspection {
+    /// The position in `topics` of the log in this folder, or else the position where it belongs.
+    fn search(&self, folder: &str) -> Result<usize, usize> {
+        self.topics.binary_search_by(|topic| topic.name.as_str().cmp(folder))
+    }
+
+    pub(super) fn topic(&self, folder: &str) -> Option<&LogInspection> {
+        self.search(folder).ok().map(|at| &self.topics[at])
+    }
+
+    pub(super) fn topic_mut(&mut self, folder: &str) -> Option<&mut LogInspection> {
+        self.search(folder).ok().map(|at| &mut self.topics[at])
+    }
+
     /// `None`: the directory has none.
     pub fn commit_log(&self) -> Option<&LogInspection> {
         self.topics.iter().find(|topic| topic.name == layout::COMMIT_LOG && !topic.is_unfinished())
@@ -545,10 +558,9 @@ impl DirectoryInspection {
     /// Notes damage at this path in a topic that only its copies or the history show.
     pub(crate) fn condemn(&mut self, dir: &str, reason: &'static str, expected: u64) {
         let name = dir.split('/').nth(1).unwrap_or_default();
-        let at = self.topics.partition_point(|topic| *topic.name < *name);
-        let topic = match self.topics.get(at).is_some_and(|topic| topic.name == name) {
-            true => self.topics.remove(at),
-            false => LogInspection::new(name, None, 1),
+        let (at, topic) = match self.search(name) {
+            Ok(at) => (at, self.topics.remove(at)),
+            Err(at) => (at, LogInspection::new(name, None, 1)),
         };
         self.topics.insert(at, LogInspection { tail: None, ..topic.damaged(reason, dir.into(), 0, expected) });
     }

@@ -63,11 +63,7 @@ pub(crate) async fn judge(io: &Io, findings: &mut DirectoryInspection) {
 /// still undo the creation of partition 0 (crash story: *the creation that was undone*). It belongs to its topic all
 /// the same, and the next start writes the number.
 fn must_stay_pending(findings: &DirectoryInspection, topic: &TopicDescription, index: u32) -> bool {
-    let find = |index| {
-        let folder = topic.folder(index);
-        let at = findings.topics.binary_search_by(|log| log.name.cmp(&folder)).ok()?;
-        Some(&findings.topics[at])
-    };
+    let find = |index| findings.topic(&topic.folder(index));
     let (Some(first), Some(partition)) = (find(0), find(index)) else { return false };
     let is_pending = partition.toml.partition.is_some() && partition.toml.settings.partitions() <= index;
     is_pending && first.slots.anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
@@ -75,10 +71,9 @@ fn must_stay_pending(findings: &DirectoryInspection, topic: &TopicDescription, i
 
 /// Gives all dead-letter logs of a topic the settings that an interrupted ALTER has committed.
 fn finish_dead_letter_change(findings: &mut DirectoryInspection, topic: &TopicDescription) {
-    let folder = String::from(names::folder(&layout::dead_letters(&topic.name)));
-    let Ok(at) = findings.topics.binary_search_by(|log| log.name.cmp(&folder)) else { return };
-    let change = findings.topics[at].toml.pending_change();
-    if change.is_empty() || findings.topics[at].is_unfinished() {
+    let Some(committing) = findings.topic(&names::folder(&layout::dead_letters(&topic.name))) else { return };
+    let change = committing.toml.pending_change();
+    if change.is_empty() || committing.is_unfinished() {
         return;
     }
     for log in topic.dead_letter_logs() {
@@ -90,8 +85,7 @@ fn finish_dead_letter_change(findings: &mut DirectoryInspection, topic: &TopicDe
 }
 
 fn update(findings: &mut DirectoryInspection, folder: &str, change: impl FnOnce(TopicToml) -> TopicToml) {
-    let at = findings.topics.partition_point(|log| *log.name < *folder);
-    if let Some(log) = findings.topics.get_mut(at).filter(|log| log.name == folder && log.has_toml) {
+    if let Some(log) = findings.topic_mut(folder).filter(|log| log.has_toml) {
         let requested = change(log.toml.clone());
         log.is_toml_outdated = requested != log.toml;
         log.toml = requested;

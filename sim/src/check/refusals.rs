@@ -143,8 +143,9 @@ fn may_need_leader_lease(history: &History, disks: Disks<'_>, sent: &OpenRequest
     is_in_pair
         && match *operation {
             Operation::Log(log, LogOp::Read { from, .. }) => from > history.logs[log].durable_end(sent.moment),
-            Operation::Log(_, LogOp::Queue(_, QueueOp::Take { .. })) => history.process.has_missed_store,
-            Operation::Log(_, ref op) if op.consumes() => history.process.has_missed_store,
+            Operation::Log(_, ref op) if op.consumes() || matches!(op, LogOp::Queue(_, QueueOp::Take { .. })) => {
+                history.process.has_missed_store
+            }
             Operation::Log(_, LogOp::GetCommitted { .. }) => sent.call.requires_stable,
             Operation::Log(_, LogOp::Publish { batch, .. }) => {
                 let batch = &history.batches[batch];
