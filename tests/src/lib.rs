@@ -12,6 +12,7 @@ pub mod orders;
 pub mod page;
 pub mod pipeline;
 pub mod postgres;
+pub mod proxies;
 pub mod raw;
 pub mod resp;
 pub mod s3;

@@ -1,71 +1,39 @@
 //! HTTP behind nginx, configured as docs/http.md says, and from the scripts of another web site.
 
-use plimsoll_tests::broker::{Connection, PATIENCE, binary, lasting_address};
+use plimsoll_tests::broker::{Connection, PATIENCE, binary};
+use plimsoll_tests::proxies::{KillOnDrop, Proxy};
 use plimsoll_tests::web::{Browser, broker_with_page, request};
 use plimsoll_tests::workspace;
 use serde_json::json;
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::net::TcpStream;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 const HOST: &str = "broker.example.com";
 const MESSAGES: &str = "/v1/topics/default/messages";
 
-struct KillOnDrop(Child);
-
-impl Drop for KillOnDrop {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-/// One process that writes only to its own directory, so it needs no root.
-struct Nginx {
-    _process: KillOnDrop,
-    address: String,
-    dir: tempfile::TempDir,
-}
+struct Nginx(Proxy);
 
 impl Nginx {
-    /// `server` gets the address to listen on and returns the block of that name.
-    fn start(server: impl Fn(&str) -> String) -> Nginx {
-        let (dir, address) = (tempfile::tempdir().unwrap(), lasting_address());
-        let certified = rcgen::generate_simple_self_signed([HOST.to_owned()]).unwrap();
-        fs::write(dir.path().join("cert.pem"), certified.cert.pem()).unwrap();
-        fs::write(dir.path().join("key.pem"), certified.signing_key.serialize_pem()).unwrap();
-        let paths =
-            ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|name| format!("{name}_temp_path {name};"));
-        let http = format!("access_log off; {} {}", paths.concat(), server(&address));
-        let config =
-            format!("daemon off; master_process off; pid pid; error_log stderr; events {{}} http {{ {http} }}");
-        fs::write(dir.path().join("nginx.conf"), config).unwrap();
-        let started = Command::new("/usr/sbin/nginx").args(["-c", "nginx.conf", "-p"]).arg(dir.path()).spawn();
-        let mut process = KillOnDrop(started.expect("nginx can be started; tests/setup --tests installs it"));
-        let begun = Instant::now();
-        while TcpStream::connect(&address).is_err() {
-            assert!(process.0.try_wait().unwrap().is_none() && begun.elapsed() < PATIENCE, "nginx does not listen");
-            std::thread::sleep(Duration::from_millis(20));
-        }
-        Nginx { _process: process, address, dir }
-    }
-
     fn as_documented(broker: &str) -> Nginx {
         let page = fs::read_to_string(workspace().join("docs/http.md")).unwrap();
         let block = page.split("```").find(|block| block.contains("proxy_pass")).unwrap().trim_start_matches("text");
-        Nginx::start(|address| {
+        let dir = tempfile::tempdir().unwrap();
+        let certified = rcgen::generate_simple_self_signed([HOST.to_owned()]).unwrap();
+        fs::write(dir.path().join("cert.pem"), certified.cert.pem()).unwrap();
+        fs::write(dir.path().join("key.pem"), certified.signing_key.serialize_pem()).unwrap();
+        Nginx(Proxy::nginx(dir, |address| {
             block.replace("443", address).replace("127.0.0.1:7718", broker).replace("/etc/nginx/tls/", "")
-        })
+        }))
     }
 
     /// The port in the URL is not the default one, so it is part of `Host` and `Origin`.
     fn curl(&self, scheme: &str, path: &str) -> Command {
         let mut command = curl(&format!("{scheme}://{HOST}:8443{path}"));
         command
-            .args(["--connect-to", &format!("::{}", self.address), "--cacert"])
-            .arg(self.dir.path().join("cert.pem"));
+            .args(["--connect-to", &format!("::{}", self.0.address), "--cacert"])
+            .arg(self.0.dir.path().join("cert.pem"));
         command
     }
 }
@@ -130,7 +98,9 @@ fn a_missing_flag_and_the_wrong_scheme_are_named() {
 
 #[test]
 fn only_an_allowed_origin_can_use_the_api_from_a_browser() {
-    let site = Nginx::start(|address| format!("server {{ listen {address}; return 200 'the shop'; }}"));
+    let site = Proxy::nginx(tempfile::tempdir().unwrap(), |address| {
+        format!("server {{ listen {address}; return 200 'the shop'; }}")
+    });
     let (dir, origin) = (tempfile::tempdir().unwrap(), format!("http://{}", site.address));
     let (open, open_page) = broker_with_page(&dir.path().join("open"), &["--http-allow-origin", &origin]);
     let (closed, closed_page) = broker_with_page(&dir.path().join("closed"), &[]);

@@ -1,10 +1,12 @@
 //! `queue work --url`, with the real program and applications that follow a script.
 
 use plimsoll_tests::broker::{Broker, PATIENCE, binary, lasting_address, run};
+use plimsoll_tests::proxies::Proxy;
 use plimsoll_tests::{assert_declared, workspace};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
@@ -18,16 +20,12 @@ struct Request {
 }
 
 impl Request {
-    fn is_job(&self) -> bool {
-        self.head.starts_with("POST ")
-    }
-
     fn read(stream: &TcpStream) -> Option<Request> {
         let (mut reader, mut head) = (BufReader::new(stream), String::new());
         while !head.ends_with("\r\n\r\n") {
             reader.read_line(&mut head).ok().filter(|bytes| *bytes > 0)?;
         }
-        let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+        let length = head.lines().find_map(|line| line.to_lowercase().strip_prefix("content-length: ")?.parse().ok());
         let mut body = vec![0; length.unwrap_or(0)];
         reader.read_exact(&mut body).ok()?;
         let (head, body) = (head.replace("\r\n", "\n"), String::from_utf8_lossy(&body).into_owned());
@@ -77,15 +75,19 @@ impl Shop {
     }
 
     fn work(&mut self, flags: &str) {
+        self.work_through(&self.app.clone(), flags);
+    }
+
+    fn work_through(&mut self, address: &str, flags: &str) {
         let mut command = Command::new(binary());
-        let url = format!("http://{}/jobs?a=b", self.app);
+        let url = format!("http://{address}/jobs?a=b");
         command.args(["queue", "work", "q", "--address", self.broker.address(), "--url", &url]).args(flags.split(' '));
         let log = fs::File::create(self.scratch.path().join("log")).unwrap();
         self.children.push(command.current_dir(&self.scratch).stdout(Stdio::null()).stderr(log).spawn().unwrap());
     }
 
     fn jobs(&self) -> Vec<Request> {
-        self.requests.lock().unwrap().iter().filter(|request| request.is_job()).cloned().collect()
+        self.requests.lock().unwrap().clone()
     }
 
     fn log(&self) -> String {
@@ -98,6 +100,11 @@ impl Shop {
             assert!(begun.elapsed() < PATIENCE, "never {what}: {}{}", self.log(), self.says("queue pending q"));
             thread::sleep(Duration::from_millis(20));
         }
+    }
+
+    fn publish_numbers(&self, count: u64) {
+        let numbers: Vec<String> = (0..count).map(|number| number.to_string()).collect();
+        self.says(&format!("pub {}", numbers.join(" ")));
     }
 
     /// Returns what `plimsoll job` says then.
@@ -166,35 +173,154 @@ fn a_status_confirms_rejects_or_fails_a_job() {
 }
 
 #[test]
-fn p15_an_application_that_is_down_or_refuses_all_jobs_uses_up_no_delivery() {
-    for down in ["503 Unavailable", "401 Unauthorized", "404 Not Found", "502 Bad Gateway", ""] {
-        // A job that may have begun is not repeated under a limit of 1.
-        let may_have_begun = down.is_empty() || down.starts_with("502");
-        let mut shop = Shop::new(if may_have_begun { "--max-deliveries 2" } else { "--max-deliveries 1" });
+fn p15_an_application_that_is_down_or_declines_jobs_uses_up_no_delivery() {
+    for declined in ["401 Unauthorized", "429 Too Many Requests"] {
+        let mut shop = Shop::new("--max-deliveries 1");
         shop.says("pub a b c");
         shop.work("--jobs 2");
         shop.wait_until("told", |shop| shop.log().contains("cannot connect"));
         let requests = shop.requests.clone();
-        shop.serve(move |_, _| if requests.lock().unwrap().len() <= 4 { down } else { "200 OK" });
+        shop.serve(move |_, _| if requests.lock().unwrap().len() <= 4 { declined } else { "200 OK" });
         for offset in 0..3 {
-            assert!(shop.ends(offset, "done").contains(" 1 delivery"), "{down}: {}", shop.log());
+            assert!(shop.ends(offset, "done").contains(" 1 delivery"), "{declined}: {}", shop.log());
         }
         assert!(shop.log().contains("takes jobs again"), "{}", shop.log());
     }
 }
 
 #[test]
-fn p15_a_job_that_crashes_the_application_fails_and_those_beside_it_do_not() {
-    only_the_poison_fails("a b c", &["--jobs 4"]);
+fn p15_any_other_request_is_a_delivery_and_its_retry_waits_for_the_queue() {
+    for answer in ["302 Found", "403 No", "404 Not Found", "502 Bad Gateway", "503 Unavailable", "504 Timeout", ""] {
+        for (settings, state) in [("--max-deliveries 1", "failed"), ("--max-deliveries 2 --retry 10m", "retrying")] {
+            let mut shop = Shop::new(settings);
+            shop.says("pub bad good");
+            shop.serve(move |request, _| if request.body == "bad" { answer } else { "200 OK" });
+            shop.work("--jobs 1");
+            shop.ends(1, "done");
+            assert!(shop.ends(0, state).contains(" 1 delivery"), "{answer} {settings}");
+            assert_eq!(shop.jobs().len(), 2, "{answer} {settings}");
+        }
+    }
+}
+
+/// Without the breaker, two deliveries would be gone in moments.
+fn outlasts_an_outage(shop: &mut Shop, address: &str, end_outage: impl FnOnce(&Shop)) {
+    shop.publish_numbers(60);
+    shop.work_through(address, "--jobs 4");
+    shop.wait_until("opened", |shop| shop.log().contains("several jobs in a row have failed"));
+    let failures = |shop: &Shop| shop.log().matches(", delivery ").count();
+    // Three of them may have been under way.
+    let opened_after = failures(shop);
+    shop.wait_until("tried", |shop| failures(shop) >= opened_after + 5);
+    end_outage(shop);
+    for offset in 0..60 {
+        shop.ends(offset, "done");
+    }
+    assert!(shop.log().contains("takes jobs again"), "{}", shop.log());
+}
+
+/// A retry comes only when the breaker has opened.
+const OUTAGE_SETTINGS: &str = "--max-deliveries 3 --retry 200ms";
+
+#[test]
+fn p15_an_outage_makes_no_dead_letters_because_untried_jobs_go_first() {
+    let mut shop = Shop::new(OUTAGE_SETTINGS);
+    let (address, is_up) = (shop.app.clone(), Arc::new(AtomicBool::new(false)));
+    let answers = is_up.clone();
+    shop.serve(move |_, _| if answers.load(Ordering::SeqCst) { "200 OK" } else { "404 Not Found" });
+    outlasts_an_outage(&mut shop, &address, |shop| {
+        let last = shop.jobs().pop().unwrap();
+        assert!(last.head.contains("plimsoll-deliveries: 1\n"), "{last:?}");
+        is_up.store(true, Ordering::SeqCst);
+    });
 }
 
 #[test]
-fn p15_nor_do_the_jobs_of_other_workers() {
-    only_the_poison_fails("a", &["--jobs 1", "--jobs 1"]);
+fn a_sound_job_behind_bad_ones_is_tried_before_any_of_them_comes_again() {
+    for (answer, count) in [("404 Not Found", 8), ("429 Too Many Requests", 7)] {
+        let mut shop = Shop::new("--retry 1s");
+        shop.publish_numbers(count);
+        shop.says("pub sound");
+        shop.serve(move |request, _| if request.body == "sound" { "200 OK" } else { answer });
+        shop.work("--jobs 1");
+        shop.ends(count, "done");
+        let bodies: Vec<String> = shop.jobs().into_iter().map(|job| job.body).collect();
+        let (fifth, sound) =
+            (bodies.iter().position(|body| body == "4"), bodies.iter().position(|body| body == "sound"));
+        assert_eq!(sound.unwrap() - fifth.unwrap(), count as usize - 4, "{answer}: {bodies:?}");
+    }
 }
 
-fn only_the_poison_fails(others: &str, workers: &[&str]) {
-    let mut shop = Shop::new("--max-deliveries 2 --retry 10ms");
+#[test]
+fn with_wait_a_worker_ends_only_after_the_jobs_that_it_has_passed_over() {
+    let mut shop = Shop::new("--max-deliveries 2");
+    shop.publish_numbers(5);
+    shop.serve(|request, _| if request.head.contains("deliveries: 1\n") { "500 Error" } else { "200 OK" });
+    shop.work("--wait 0s --delay 900ms");
+    assert!(shop.children[0].wait().unwrap().success());
+    for offset in 0..5 {
+        shop.ends(offset, "done");
+    }
+}
+
+fn nginx_before(shop: &Shop) -> Proxy {
+    let server =
+        |address: &str| format!("server {{ listen {address}; location / {{ proxy_pass http://{}; }} }}", shop.app);
+    Proxy::nginx(tempfile::tempdir().unwrap(), server)
+}
+
+#[test]
+fn behind_nginx_an_outage_makes_no_dead_letters() {
+    let mut shop = Shop::new(OUTAGE_SETTINGS);
+    let proxy = nginx_before(&shop);
+    outlasts_an_outage(&mut shop, &proxy.address, |shop| shop.serve(|_, _| "200 OK"));
+    assert!(shop.log().contains("HTTP 502"), "{}", shop.log());
+}
+
+#[test]
+fn behind_nginx_every_header_arrives() {
+    let mut shop = Shop::new("--lease 5s");
+    let (proxy, trace) = (nginx_before(&shop), "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01");
+    shop.says(&format!(
+        "pub a --header tenant_id=7 --header app.user=a&b --header plan=pro --header traceparent={trace}"
+    ));
+    shop.serve(|_, _| "200 OK");
+    shop.work_through(&proxy.address, "--jobs 1");
+    shop.ends(0, "done");
+    let head = &shop.jobs()[0].head;
+    for line in [
+        "plimsoll-headers: tenant_id=7&app.user=a%26b",
+        "plimsoll-header-plan: pro",
+        &format!("traceparent: {trace}"),
+        "plimsoll-omitted: 0",
+    ] {
+        assert!(head.lines().any(|sent| sent == line), "{line}: {head}");
+    }
+}
+
+#[test]
+fn behind_haproxy_an_outage_makes_no_dead_letters() {
+    let mut shop = Shop::new(OUTAGE_SETTINGS);
+    let proxy = Proxy::haproxy(&shop.app, PATIENCE);
+    outlasts_an_outage(&mut shop, &proxy.address, |shop| shop.serve(|_, _| "200 OK"));
+    assert!(shop.log().contains("HTTP 503"), "{}", shop.log());
+}
+
+#[test]
+fn behind_haproxy_a_job_that_outlasts_the_proxy_is_not_posted_beside_its_first_run() {
+    let mut shop = Shop::new("--retry 10m");
+    let proxy = Proxy::haproxy(&shop.app, Duration::from_millis(300));
+    shop.says("pub slow");
+    // It answers only when the proxy has given up.
+    shop.serve(|_, mut stream| if stream.read(&mut [0]).is_ok() { "200 OK" } else { "" });
+    shop.work_through(&proxy.address, "--jobs 2");
+    assert!(shop.ends(0, "retrying").contains("HTTP 504"));
+    shop.wait_until("posted once", |shop| shop.jobs().len() == 1);
+}
+
+#[test]
+fn p15_a_job_that_crashes_the_application_fails_and_those_beside_it_do_not() {
+    let mut shop = Shop::new("--max-deliveries 2 --retry 200ms");
     let (crashed, crash) = (Mutex::new(None), Condvar::new());
     shop.serve(move |request, _| {
         if request.body == "poison" {
@@ -204,14 +330,14 @@ fn only_the_poison_fails(others: &str, workers: &[&str]) {
             return "";
         }
         let runs = |crashed: &mut Option<Instant>| crashed.is_none_or(|at| at < request.at);
-        let time = Duration::from_millis(if request.is_job() { 600 } else { 0 });
+        let time = Duration::from_millis(600);
         if crash.wait_timeout_while(crashed.lock().unwrap(), time, runs).unwrap().1.timed_out() { "200 OK" } else { "" }
     });
-    workers.iter().for_each(|flags| shop.work(flags));
-    shop.says(&format!("pub poison {others}"));
+    shop.work("--jobs 4");
+    shop.says("pub poison a b c");
     assert!(shop.ends(0, "failed").contains("2 deliveries"));
-    for offset in 1..=others.split(' ').count() as u64 {
-        assert!(shop.ends(offset, "done").contains(" 1 delivery"), "{}", shop.log());
+    for offset in 1..=3 {
+        shop.ends(offset, "done");
     }
 }
 

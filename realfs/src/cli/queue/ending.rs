@@ -9,11 +9,11 @@ pub(super) enum Verdict {
     Failed,
     /// It must not be retried.
     Rejected,
-    /// The web application was not there for it, so the delivery does not count.
+    /// The job was not sent to the web application, or was declined, so the delivery does not count.
     Postponed {
         delay: Duration,
     },
-    /// The web application has gone down while it may have had the job.
+    /// It has failed because its request broke off, as when the web application crashes.
     Interrupted,
 }
 

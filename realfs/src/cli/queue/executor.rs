@@ -9,7 +9,6 @@ use super::web_app::{self, WebApp};
 use std::io;
 use std::ops::{ControlFlow, RangeInclusive};
 use std::os::unix::process::ExitStatusExt;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The shell gives the higher ones a meaning of its own.
 const EXIT_CODES: RangeInclusive<u16> = 1..=125;
@@ -34,8 +33,13 @@ pub(super) struct Args {
 }
 
 pub(super) enum Executor {
-    Command { runner: Runner, reject_on: Vec<u16> },
+    Command(Command),
     WebApp(Box<WebApp>),
+}
+
+pub(super) struct Command {
+    runner: Runner,
+    reject_on: Vec<u16>,
 }
 
 impl Executor {
@@ -52,23 +56,21 @@ impl Executor {
             return Ok(Executor::WebApp(WebApp::new(&args.app, reject_on, is_insecure)?.into()));
         };
         let runner = Runner::new("queue work", script, args.newline)?.printing_to_stderr(prints_to_stderr);
-        Ok(Executor::Command { runner, reject_on })
+        Ok(Executor::Command(Command { runner, reject_on }))
     }
 
     pub(super) fn stop_requests(&self) -> &StopRequests {
         match self {
-            Executor::Command { runner, .. } => runner.stop_requests(),
+            Executor::Command(command) => command.runner.stop_requests(),
             Executor::WebApp(app) => app.stop_requests(),
         }
     }
+}
 
+impl Command {
     /// Runs a job until it ends, or its lease is lost. An error: the next job would fail too, so the worker stops.
-    pub(super) fn run(&self, task: &Task, is_lease_lost: &AtomicBool) -> Result<Ending, Failure> {
-        let is_lost = || is_lease_lost.load(Ordering::Relaxed);
-        let (runner, reject_on) = match self {
-            Executor::Command { runner, reject_on } => (runner, reject_on),
-            Executor::WebApp(app) => return Ok(app.post(task, is_lost)),
-        };
+    pub(super) fn run(&self, task: &Task, is_lost: impl Fn() -> bool) -> Result<Ending, Failure> {
+        let Command { runner, reject_on } = self;
         let tick = || if is_lost() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
         let (status, stderr) = runner.run_noting(task, tick)?;
         let verdict = if status.success() {

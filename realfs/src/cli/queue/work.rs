@@ -13,7 +13,7 @@ use super::super::{first_use, hints, stdout, values};
 use super::ending::{Ending, Verdict};
 use super::executor::{self, Executor};
 use super::terms::{Settings, Terms};
-use super::web_app::{Judgement, Turn};
+use super::web_app::Turn;
 use plimsoll_client::worker_policy::{
     Absence, DamageWatch, GiveBack, GiveBackKind, NoJob, Policy, Presence, Reservation, Settled, WorkerTerms,
     is_temporary,
@@ -65,13 +65,14 @@ If the queue has a timeout, the broker takes the message away after that time, a
 The command and its children get SIGTERM and SIGKILL in the same way.
 
 With --url the message is the body of a POST, and the variables above are headers such as Plimsoll-Position, \
-percent-encoded. While the application is down or answers 401, 429 or 503, messages wait and use up no deliveries.
+percent-encoded. Each request that is sent uses up a delivery, unless the application declines it with 401 or 429. When five \
+different messages in a row fail, the worker tries one at a time, until one succeeds.
 
 At the first SIGTERM or SIGINT the worker reserves nothing more, waits for the running commands, and confirms their messages. At the second \
 one the commands get SIGTERM, and nothing is tried again.
 
 Exit codes: 0 stopped, also if commands have failed, 1 the broker answered ERR, the output was closed, or \
-the application stayed down for --wait, 2 usage or the command can't be \
+the application took no message for --wait, 2 usage or the command can't be \
 run, 6 cannot connect.")]
 pub(super) struct Args {
     /// The work queue. It is created if it doesn't exist at the start. If it is deleted later, the worker waits for it
@@ -302,6 +303,7 @@ impl Policy for CommandPolicy<'_> {
     fn reservation(&mut self, client: &mut Client) -> Result<Option<Reservation>, Failure> {
         let Args { group, terms, wait, at, .. } = self.args;
         let take_one = |left: u64| left.checked_sub(1);
+        self.turn = None;
         if self.shared.is_stopping()
             || self.shared.left.try_update(Ordering::AcqRel, Ordering::Acquire, take_one).is_err()
         {
@@ -309,7 +311,6 @@ impl Policy for CommandPolicy<'_> {
         }
         self.open_queue(client)?;
         if let Executor::WebApp(app) = &self.shared.executor {
-            self.turn = None;
             let Some(turn) = app.await_turn(*wait, || self.shared.is_stopping())? else { return Ok(None) };
             self.turn = Some(turn);
         }
@@ -319,7 +320,9 @@ impl Policy for CommandPolicy<'_> {
         if let Some(notice) = self.shared.damage.poll(client, &self.args.at.topic, group) {
             complain("queue work", notice);
         }
-        let wait = wait.filter(|_| !self.is_limited).map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
+        // Slots that take turns must not each wait anew.
+        let wait_left = wait.filter(|_| !self.is_limited).map(|wait| wait.saturating_sub(self.idle_since.elapsed()));
+        let wait = wait_left.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
         let (lease_ms, timeout) = (ms(terms.lease(&self.settings)), self.settings.time("timeout-ms"));
         Ok(Some(Reservation { wait_ms: ms(wait), lease_ms, timeout }))
     }
@@ -356,7 +359,14 @@ impl Policy for CommandPolicy<'_> {
 
     fn handle(&mut self, task: Task, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String> {
         let begun = Instant::now();
-        let ending = self.shared.executor.run(&task, is_lease_lost);
+        let is_lost = || is_lease_lost.load(Ordering::Relaxed);
+        let ending = match &self.shared.executor {
+            Executor::Command(command) => command.run(&task, is_lost),
+            Executor::WebApp(app) => {
+                let turn = self.turn.as_ref().expect("it was taken before the reservation");
+                Ok(app.post(&task, turn, is_lost))
+            }
+        };
         let handled = match &ending {
             Ok(Ending { verdict: Verdict::Done, .. }) => Ok(Transaction::new()),
             Ok(Ending { reason, .. }) | Err(Failure::Usage(reason)) => Err(reason.clone()),
@@ -369,16 +379,12 @@ impl Policy for CommandPolicy<'_> {
     fn give_back(&mut self, client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
         let FinishedJob { task, ending, .. } = self.run.as_ref().expect("the job has run");
         let verdict = ending.as_ref().ok().map(|ending| ending.verdict);
-        let release = |delay| GiveBack { delay_ms: ms(delay), kind: GiveBackKind::Release };
         match (verdict, &self.shared.executor) {
-            (Some(Verdict::Postponed { delay }), _) => return Ok(release(delay)),
-            // With a limit of 1 no job may run twice.
-            (Some(Verdict::Interrupted), Executor::WebApp(app))
-                if self.settings.number("max-deliveries") != Some(1) =>
-            {
-                if let Judgement::Spared { delay } = app.judge(client, task) {
-                    return Ok(release(delay));
-                }
+            (Some(Verdict::Postponed { delay }), _) => {
+                return Ok(GiveBack { delay_ms: ms(delay), kind: GiveBackKind::Release });
+            }
+            (Some(Verdict::Interrupted), Executor::WebApp(app)) if self.is_last_delivery(client, deliveries + 1) => {
+                app.run_alone_next_time(task);
             }
             _ => {}
         }
@@ -529,7 +535,9 @@ impl<'a> CommandPolicy<'a> {
             if let Ok(mut held_back) = self.shared.held_back.try_lock() {
                 held_back.tell_if_stuck(client);
             }
-        } else if self.awaits_lone_job(client) {
+        } else if matches!(&self.shared.executor, Executor::WebApp(app) if app.is_searching())
+            || self.awaits_lone_job(client)
+        {
             self.shared.pause(LOOK, Shared::is_stopping);
         } else {
             self.record_jobs_left(client);
@@ -650,7 +658,9 @@ impl<'a> CommandPolicy<'a> {
             // It is as if the job had not been reserved.
             Settled::Released => return Ok(()),
             Settled::Confirmed => ("confirmed", &self.shared.confirmed),
-            Settled::GivenBack if self.is_last_delivery(client, task) => ("dead letter", &self.shared.dead),
+            Settled::GivenBack if self.is_last_delivery(client, task.deliveries.unwrap_or(1)) => {
+                ("dead letter", &self.shared.dead)
+            }
             Settled::GivenBack => ("given back", &self.shared.given_back),
             Settled::Rejected => ("dead letter", &self.shared.dead),
             Settled::TimedOut => ("timed out", &self.shared.timed_out),
@@ -680,10 +690,9 @@ impl<'a> CommandPolicy<'a> {
         Ok(())
     }
 
-    fn is_last_delivery(&self, client: &mut Client, task: &Task) -> bool {
+    fn is_last_delivery(&self, client: &mut Client, delivery: u64) -> bool {
         let max = self.settings.number("max-deliveries").or_else(|| self.max_deliveries_of_topic(client));
-        max.is_some_and(|max| max > 0 && task.deliveries.unwrap_or(1) >= max)
-            && !layout::is_of_dead_letters(&self.args.at.topic)
+        max.is_some_and(|max| max > 0 && delivery >= max) && !layout::is_of_dead_letters(&self.args.at.topic)
     }
 
     /// If the settings can't be read, the message counts as given back, which it is.

@@ -16,13 +16,12 @@ use std::io;
 use std::net::{IpAddr, SocketAddr, TcpStream, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsConnector;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-const PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 /// While a request is under way, the caller is asked this often whether to give it up.
 const TICK: Duration = Duration::from_millis(100);
 /// A machine that has lost its power closes no connection. It counts as gone after so many silent intervals.
@@ -144,12 +143,6 @@ impl Endpoint {
             }
         };
         run(first).unwrap_or_else(Answer::Unreachable)
-    }
-
-    /// The same with a time limit.
-    pub(super) fn probe(&self, request: Request, is_given_up: impl Fn() -> bool) -> Answer {
-        let begun = Instant::now();
-        self.send(request, || is_given_up() || begun.elapsed() >= PROBE_TIMEOUT)
     }
 
     async fn connect(&self) -> Result<SendRequest<Full<Bytes>>, String> {

@@ -1,31 +1,29 @@
 //! `queue work --url`: posts each job to a web application, whose status confirms it.
+//!
+//! A request that was sent is a delivery, unless the application declines it.
 
-mod crashes;
+mod breaker;
 mod exchange;
-mod health;
 mod request;
+mod turns;
 
-pub(super) use crashes::Judgement;
-pub(super) use health::Turn;
+pub(super) use turns::Turn;
 
 use super::super::exec::Task;
 use super::super::failure::{Failure, complain};
 use super::super::signals::StopRequests;
 use super::ending::{Ending, Verdict};
 use crate::{escape, text};
-use crashes::JobName;
+use breaker::{Attempt, Breaker, News};
 use exchange::{Answer, Endpoint};
-use health::{Health, Next, Probe};
 use hyper::header::HeaderValue;
-use plimsoll_client::Client;
 use std::path::{Path, PathBuf};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+use turns::{Next, Turns};
 
-/// While the application is down, a slot looks this often whether it may go on.
+/// A slot without a turn looks this often whether it may go on.
 const LOOK: Duration = Duration::from_millis(20);
-/// With `--wait`, the application gets at least this long to come back.
-const PATIENCE_MIN: Duration = Duration::from_secs(10);
 
 /// The flags.
 #[derive(clap::Args, Debug)]
@@ -47,7 +45,7 @@ pub(super) struct WebApp {
     endpoint: Endpoint,
     authorization: Option<HeaderValue>,
     reject_on: Vec<u16>,
-    health: Health,
+    turns: Turns,
     stop_requests: StopRequests,
 }
 
@@ -61,123 +59,112 @@ impl WebApp {
         }
         let stop_requests =
             StopRequests::take().map_err(|error| Failure::Usage(format!("cannot listen for signals: {error}")))?;
-        Ok(WebApp { endpoint, authorization, reject_on, health: Health::new(), stop_requests })
+        Ok(WebApp { endpoint, authorization, reject_on, turns: Turns::new(), stop_requests })
     }
 
     pub(super) fn stop_requests(&self) -> &StopRequests {
         &self.stop_requests
     }
 
-    /// Waits until a slot may reserve a job. `None`: the worker stops. Fails if the application is down for `patience`.
+    /// Waits until a slot may reserve a job. `None`: the worker stops. Fails if the application takes no job for `wait`.
     pub(super) fn await_turn(
         &self,
-        patience: Option<Duration>,
+        wait: Option<Duration>,
         is_stopping: impl Fn() -> bool,
     ) -> Result<Option<Turn<'_>>, Failure> {
         while !is_stopping() {
-            if let Some((down_for, why)) = self.health.outage()
-                && patience.is_some_and(|patience| down_for >= patience.max(PATIENCE_MIN))
-            {
+            let why = self.turns.with_breaker(|breaker, now| breaker.reason_to_give_up(wait?, now).map(escape::text));
+            if let Some(why) = why {
                 let (url, advice) = (&self.endpoint.url, "check the application and --url, or raise --wait");
-                return Err(Failure::Refused(format!("{url} takes no jobs ({}); {advice}", escape::text(why))));
+                return Err(Failure::Refused(format!("{url} takes no jobs ({why}); {advice}")));
             }
-            match self.health.next() {
+            match self.turns.next() {
                 Next::Go(turn) => return Ok(Some(turn)),
                 Next::Wait => thread::sleep(LOOK),
-                Next::Probe(probe) => match self.probe(probe, &is_stopping) {
-                    Ok(()) => self.health.record_up(),
-                    Err(why) => self.record_down(probe, &why, None),
+                Next::Probe(_probe) => match self.endpoint.check_connection() {
+                    Ok(()) => self.record(|breaker, _| breaker.record_reachable()),
+                    Err(why) => self.record(|breaker, now| breaker.record_unreachable(&why, now)),
                 },
             }
         }
         Ok(None)
     }
 
-    /// Finds out whether the application is there, without giving it a job.
-    fn probe(&self, probe: Probe, is_stopping: impl Fn() -> bool) -> Result<(), String> {
-        if probe == Probe::Connect {
-            return self.endpoint.check_connection();
-        }
-        match self.endpoint.probe(request::options(&self.endpoint), is_stopping) {
-            Answer::Response { status: status @ 502..=504, .. } => Err(format!("HTTP {status}")),
-            Answer::Response { .. } => Ok(()),
-            Answer::Unreachable(why) | Answer::Broken(why) => Err(why),
-            Answer::Abandoned => Err("it does not answer".to_owned()),
-        }
+    /// Whether the queue may look empty only because jobs were passed over for a trial.
+    pub(super) fn is_searching(&self) -> bool {
+        self.turns.with_breaker(|breaker, now| breaker.is_searching(now))
     }
 
     /// Posts a job, and waits for the whole response, or until its lease is lost.
-    pub(super) fn post(&self, task: &Task, is_lost: impl Fn() -> bool) -> Ending {
-        let at_once = Verdict::Postponed { delay: Duration::ZERO };
-        // The slot may have waited for this job since before the outage.
-        if self.health.is_down() {
-            return Ending::new(at_once, "the application is down".to_owned());
+    pub(super) fn post(&self, task: &Task, turn: &Turn<'_>, is_lost: impl Fn() -> bool) -> Ending {
+        let job = task.position;
+        let attempt = Attempt { job, is_retry: task.deliveries > Some(1), begun: Instant::now() };
+        if let Some(delay) = self.turns.hold_back(turn, attempt) {
+            return Ending::new(Verdict::Postponed { delay }, "it was not sent".to_owned());
         }
         let request = request::post(&self.endpoint, task, self.authorization.clone());
         let answer = self.endpoint.send(request, || is_lost() || self.stop_requests.is_hurried());
         let status = if let Answer::Response { status, .. } = answer { Some(status) } else { None };
         let reason = answer.describe();
         let verdict = match answer {
-            Answer::Abandoned => Verdict::Failed,
             Answer::Unreachable(_) => {
-                self.record_down(Probe::Connect, &reason, None);
-                at_once
+                self.record(|breaker, now| breaker.record_unreachable(&reason, now));
+                Verdict::Postponed { delay: Duration::ZERO }
             }
-            Answer::Response { status: 200..=299, .. } => self.record_answer(task, Verdict::Done),
+            Answer::Response { status: 200..=299, .. } => {
+                self.record(|breaker, now| breaker.record_success(attempt, now));
+                Verdict::Done
+            }
             Answer::Response { status, .. } if self.reject_on.contains(&status) => {
-                self.record_answer(task, Verdict::Rejected)
+                self.record(|breaker, now| breaker.record_success(attempt, now));
+                Verdict::Rejected
             }
-            // A proxy says that its application is gone.
-            Answer::Broken(_) | Answer::Response { status: 502 | 504, .. } => {
-                self.record_down(Probe::Request, &reason, None);
-                Verdict::Interrupted
+            Answer::Response { status: 401 | 429, retry_after, .. } => {
+                let why = format!("{reason}{}", advice(status));
+                let (delay, news) =
+                    self.turns.with_breaker(|breaker, now| breaker.record_decline(job, &why, retry_after, now));
+                self.tell(news);
+                Verdict::Postponed { delay }
             }
-            Answer::Response { status, retry_after, .. } if self.refuses_all_jobs(status) => {
-                self.record_down(Probe::Request, &format!("{reason}{}", advice(status)), retry_after);
-                Verdict::Postponed { delay: self.health.postpone(task.position) }
+            Answer::Response { .. } | Answer::Broken(_) | Answer::Abandoned => {
+                let why = format!("{reason}{}", advice(status));
+                self.record(|breaker, now| breaker.record_failure(attempt, &why, now));
+                // 502 is how a proxy passes on a broken connection.
+                let has_broken_off = matches!(answer, Answer::Broken(_) | Answer::Response { status: 502, .. });
+                if has_broken_off { Verdict::Interrupted } else { Verdict::Failed }
             }
-            Answer::Response { .. } => self.record_answer(task, Verdict::Failed),
         };
         Ending { status, summary: escape::text(&reason), ..Ending::new(verdict, reason) }
     }
 
-    /// Decides whether a job is to blame for the crash that has interrupted it. The worker must still have its lease.
-    pub(super) fn judge(&self, client: &mut Client, task: &Task) -> Judgement {
-        let (queue, offset) = (task.group.clone().unwrap_or_default(), task.position.offset);
-        let own = JobName { log: task.log.clone(), queue, offset };
-        let judgement = self.health.judge(task.position, crashes::other_running_jobs(client, &task.topic, &own));
-        thread::sleep(crashes::GRACE);
-        judgement
+    /// An interrupted job may have crashed the application, or may only have run beside the one that did.
+    pub(super) fn run_alone_next_time(&self, task: &Task) {
+        self.turns.run_alone(task.position);
     }
 
-    /// Whether this status is about the application or the worker's flags, and not about the job.
-    fn refuses_all_jobs(&self, status: u16) -> bool {
-        match status {
-            401 | 429 | 503 => true,
-            300..=399 | 403..=405 => !self.health.has_confirmed(),
-            _ => false,
-        }
+    fn record(&self, result: impl FnOnce(&mut Breaker, Instant) -> Option<News>) {
+        self.tell(self.turns.with_breaker(result));
     }
 
-    fn record_answer(&self, task: &Task, verdict: Verdict) -> Verdict {
-        if self.health.record_answer(task.position, verdict == Verdict::Done) {
-            complain("queue work", format_args!("{} takes jobs again", self.endpoint.url));
-        }
-        verdict
-    }
-
-    fn record_down(&self, probe: Probe, why: &str, retry_after: Option<Duration>) {
-        if self.health.record_down(probe, why, retry_after) {
-            let (url, why) = (&self.endpoint.url, escape::text(why));
-            complain("queue work", format_args!("{url}: {why}; jobs wait until it takes them"));
-        }
+    fn tell(&self, news: Option<News>) {
+        let url = &self.endpoint.url;
+        let line = match news {
+            None => return,
+            Some(News::Unavailable(why)) => format!("{url}: {}; jobs wait until it takes them", escape::text(why)),
+            Some(News::Opened(why)) => {
+                let why = escape::text(why);
+                format!("{url}: several jobs in a row have failed ({why}); trying one at a time until one succeeds")
+            }
+            Some(News::Recovered) => format!("{url} takes jobs again"),
+        };
+        complain("queue work", line);
     }
 }
 
-fn advice(status: u16) -> &'static str {
+fn advice(status: Option<u16>) -> &'static str {
     match status {
-        401 | 403 => "; check --secret-file",
-        300..=399 | 404 | 405 => "; check --url",
+        Some(401 | 403) => "; check --secret-file",
+        Some(300..=399 | 404 | 405) => "; check --url",
         _ => "",
     }
 }
