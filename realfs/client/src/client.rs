@@ -154,7 +154,7 @@ macro_rules! client {
                 self.0.has_reply()
             }
 
-            /// Frees the memory of the last reply with messages. Otherwise the client keeps it for the next one.
+            /// Frees the memory of large requests and replies. Otherwise the client keeps it for the next ones.
             pub fn free(&mut self) {
                 self.0.free();
             }

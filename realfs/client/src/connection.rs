@@ -79,6 +79,13 @@ impl<T: Transport> Connection<T> {
         }
     }
 
+    /// Frees what large requests and replies have taken.
+    pub(crate) fn shrink(&mut self) {
+        self.inbox.consume(std::mem::take(&mut self.lent));
+        self.inbox.shrink();
+        self.outbox.shrink_to(OUTBOX_BYTES * 2);
+    }
+
     /// Whether the connection is there, and nothing has come that nobody has asked for.
     pub(crate) fn is_quiet(&mut self) -> bool {
         self.send_failure.is_none()
@@ -122,8 +129,12 @@ impl<T: Transport> Connection<T> {
             if self.inbox.unused().len() > LINE_BYTES_MAX {
                 return Err(Error::Protocol("a line has no end".into()));
             }
+            // The broker can refuse a large request before all of it is sent.
+            let received = self.inbox.unused().len();
             self.flush(timeout).await;
-            self.fill(timeout).await?;
+            if self.inbox.unused().len() == received {
+                self.fill(timeout).await?;
+            }
         }
     }
 

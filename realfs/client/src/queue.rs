@@ -224,6 +224,18 @@ requests! {
         )
     }
 
+    /// Gives back a job that was not begun, so that this delivery does not count. It can be reserved again after
+    /// `delay_ms`.
+    fn release(topic: &str, queue: &str, job: Position, delay_ms: u64) -> () {
+        ask(
+            "RELEASE",
+            Some(topic),
+            &[Word::Name(queue), Word::Position(job), Word::Number(delay_ms)],
+            "ABORTED ",
+            is(job),
+        )
+    }
+
     /// Makes a reserved job a dead letter at once, without retries. When this returns, that survives a power loss.
     fn reject(topic: &str, queue: &str, job: Position, reason: &str) -> () {
         ask(

@@ -296,8 +296,7 @@ impl<T: Transport> Session<T> {
     pub(crate) fn free(&mut self) {
         self.parser = BatchParser::default();
         if let Some(connection) = &mut self.connection {
-            connection.inbox.consume(std::mem::take(&mut connection.lent));
-            connection.inbox.shrink();
+            connection.shrink();
         }
     }
 

@@ -110,8 +110,8 @@ impl<'a> Lease<'a> {
     }
 
     pub(super) fn release(&mut self, client: &mut Client, delay_ms: u64) -> Result<(), Error> {
-        let words = [Word::Name(self.queue), Word::Position(self.position), Word::Number(delay_ms)];
-        self.send(client, |client, log| now(client.0.ask("RELEASE", Some(log), &words, "ABORTED ", |_| Some(()))))
+        let (queue, position) = (self.queue, self.position);
+        self.send(client, |client, log| client.release(log, queue, position, delay_ms))
     }
 
     pub(super) fn reject(&mut self, client: &mut Client, reason: &str) -> Result<(), Error> {
