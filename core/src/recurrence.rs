@@ -6,6 +6,7 @@
 use crate::ordered::OrderedMap;
 use alloc::format;
 use alloc::string::{String, ToString};
+use alloc::vec::Vec;
 use core::cell::Cell;
 use core::cmp::Ordering;
 use croner::parser::{CronParser, FixedTimeRule, Seconds, Year};
@@ -101,16 +102,57 @@ impl Recurrence {
     }
 }
 
+/// Refuses a valid pattern whose writer has probably meant other times. A stored one keeps the times that it has.
+pub(crate) fn check_intent(pattern: &str) -> Result<(), String> {
+    let fields: Vec<&str> = pattern.split_whitespace().collect();
+    let [before @ .., day, month, weekday] = &fields[..] else { return Ok(()) };
+    for (text, Field { name, values }) in fields.iter().rev().zip(FIELDS.iter().rev()) {
+        let mut steps = text.split(',').filter_map(|part| part.split_once('/')?.1.parse::<u32>().ok());
+        if let Some(step) = steps.find(|step| step > values) {
+            return Err(format!(
+                "the step {step} exceeds the {name} of the cron pattern, so only its first value would match; write a \
+                 step of at most {values}, or one schedule for each time"
+            ));
+        }
+    }
+    // Debian's cron wants both fields to match if one begins with a star. Others, and we, want either.
+    let is_restricted = |field: &str| !matches!(field, "*" | "?");
+    let has_star = day.starts_with('*') || weekday.starts_with('*');
+    if !has_star || !is_restricted(day) || !is_restricted(weekday) || weekday.starts_with('+') {
+        return Ok(());
+    }
+    let time = before.join(" ");
+    let both = format!("{time} {day} {month} +{weekday}");
+    let either = format!("{time} {} {month} {}", day.replace('*', "1-31"), weekday.replace('*', "0-6"));
+    Err(format!(
+        "the cron pattern is ambiguous; write {both:?} to run when both day and weekday match, or {either:?} when either does"
+    ))
+}
+
+struct Field {
+    /// With its range.
+    name: &'static str,
+    /// How many different values it has.
+    values: u32,
+}
+
+const FIELDS: [Field; 6] = [
+    Field { name: "second (0-59)", values: 60 },
+    Field { name: "minute (0-59)", values: 60 },
+    Field { name: "hour (0-23)", values: 24 },
+    Field { name: "day (1-31)", values: 31 },
+    Field { name: "month (1-12)", values: 12 },
+    Field { name: "weekday (0-7)", values: 7 },
+];
+
 /// Names the first field that is wrong by itself, with its range. The parser's errors name none.
 fn wrong_field(pattern: &str) -> String {
-    const FIELDS: [&str; 6] =
-        ["second (0-59)", "minute (0-59)", "hour (0-23)", "day (1-31)", "month (1-12)", "weekday (0-7)"];
     let first = FIELDS.len() - pattern.split_whitespace().count();
     for (at, field) in (first..).zip(pattern.split_whitespace()) {
         let mut alone = ["*"; FIELDS.len()];
         alone[at] = field;
         if CronParser::builder().seconds(Seconds::Required).build().parse(&alone.join(" ")).is_err() {
-            return format!("{field:.60?} as the {} of the cron pattern", FIELDS[at]);
+            return format!("{field:.60?} as the {} of the cron pattern", FIELDS[at].name);
         }
     }
     "the cron pattern".into()
@@ -163,7 +205,6 @@ impl CronDateTime for BoundedTime<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use alloc::vec::Vec;
     use proptest::prelude::*;
 
     fn ms(time: &str) -> i64 {
@@ -216,6 +257,33 @@ mod tests {
         ] {
             let error = Recurrence::new(pattern, zone, &mut Zones::default()).err().unwrap();
             assert!(error.contains(expected), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_step_beyond_its_field_is_refused() {
+        for pattern in
+            ["*/90 * * * *", "*/61 * * * * *", "0 1,2-20/25 * * *", "0 0 */32 * *", "0 0 1 */13 *", "0 0 * * */8"]
+        {
+            assert!(check_intent(pattern).is_err_and(|error| error.contains("exceeds")), "{pattern}");
+        }
+        for pattern in ["*/60 */24 */31 */12 *", "0 0 * * */7", "0 0 1,15 * MON", "0 0 ? * */2", "@daily"] {
+            assert_eq!(check_intent(pattern), Ok(()));
+        }
+    }
+
+    #[test]
+    fn an_ambiguous_pattern_is_refused_with_a_way_to_write_each_meaning() {
+        for (pattern, days_of_both, days_of_either) in [
+            ("0 0 */1 * MON", ["01-04", "01-11", "01-18"], ["01-02", "01-03", "01-04"]),
+            ("0 3 1-7 * */7", ["01-03", "02-07", "03-07"], ["01-02", "01-03", "01-04"]),
+        ] {
+            let error = check_intent(pattern).unwrap_err();
+            for (advised, days) in error.split('"').skip(1).step_by(2).zip([days_of_both, days_of_either]) {
+                assert_eq!(check_intent(advised), Ok(()));
+                let runs = next_three(advised, "UTC", "2027-01-01T12:00Z");
+                assert_eq!(Vec::from_iter(runs.iter().map(|run| &run[5..10])), days, "{advised}");
+            }
         }
     }
 

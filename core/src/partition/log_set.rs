@@ -1,6 +1,6 @@
 //! The logs that one name stands for: the partitions of `shop`, or all dead-letter logs of `shop.dead`.
 
-use super::queue::check_settings;
+use super::queue::{check_effect, check_settings};
 use super::queues::{QueueCreation, no_queue};
 use super::{Partition, Partitions};
 use crate::api::{NewQueue, PartitionName, QueueScope, Reply};
@@ -318,6 +318,7 @@ impl Partitions {
             check_settings(cx, &partition.topic, &settings)?;
             all_begins.push(partition.queues.toml_of(folder).map_or(begins.0, |toml| toml.begins));
         }
+        check_effect(&queue.settings, &queue.settings)?;
         if existing.is_none() && op.caller.usage().creates_no_queue {
             self.check_queue_of_worker(cx, &Vec::from_iter(set.ids()), &queue.name, &lacking)?;
         }

@@ -113,6 +113,7 @@ impl Partition {
             QueueCommand::Open { at, settings: None, .. } => self.open(cx, op, full_name, at, QueueSettings::default()),
             QueueCommand::Open { at, settings: Some(ref settings), .. } => {
                 queue::check_settings(cx, &self.topic, settings)?;
+                queue::check_effect(settings, settings)?;
                 self.open(cx, op, full_name, at, **settings)
             }
             QueueCommand::Reserve { makes: true, .. }
@@ -272,7 +273,7 @@ impl Partition {
         cx.memory.admit(StateGrowth { object, bytes, added_bytes: NEW_LOG_BYTES })?;
         if count >= max {
             let message = format!(
-                "topic {topic} has {max} groups already, the most that --max-groups allows; DELETE some, or raise it"
+                "topic {topic} has {max} groups already, the most that --max-groups allows; delete some, or raise it"
             );
             return Err(cx.over_quota(Limit::Groups, message));
         }
@@ -280,7 +281,7 @@ impl Partition {
         let makers = self.groups.by_name().values().map(|group| group.maker());
         if makers.chain(self.queues.by_name().map(Queue::maker)).filter(|other| *other == maker).count() >= own_max {
             let message = format!(
-                "clients at {maker} have made {own_max} groups of topic {topic}, the most that --max-groups-per-client allows; DELETE some"
+                "clients at {maker} have made {own_max} groups of topic {topic}, the most that --max-groups-per-client allows; delete some"
             );
             return Err(cx.over_quota(Limit::Groups, message));
         }

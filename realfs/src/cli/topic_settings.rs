@@ -48,6 +48,7 @@ impl Flag {
     /// # Errors
     /// Half a sentence that says what it must be.
     pub(crate) fn set(self, settings: &mut Settings, text: &str) -> Result<(), String> {
+        values::check_zero(self.name, text)?;
         let read = |row: &Definition, text: &str| values::number(row.unit, &(0..=row.max), text);
         let mut numbers = vec![0; self.rows.len()];
         match self.rows {
@@ -103,7 +104,7 @@ mod tests {
             ("retain-consumed", "true", "yes"),
             ("on-full", "drop-oldest", "drop-oldest"),
             ("max-deliveries", "5", "5"),
-            ("max-deliveries", "0", "off"),
+            ("max-deliveries", "off", "off"),
         ] {
             let settings = read(name, text).unwrap_or_else(|why| panic!("{name} {text}: {why}"));
             let flag = flags().find(|flag| flag.name == name).expect("a flag");
@@ -123,6 +124,7 @@ mod tests {
             ("retain-age", "5us", "must be a whole number of milliseconds"),
             ("capacity", "2PiB", "must be 0 to 1PiB"),
             ("max-deliveries", "often", "must be a whole number"),
+            ("max-deliveries", "0", "must be 1 to deliver a job only once, or off"),
             ("on-full", "drop", "must be reject or drop-oldest"),
         ] {
             let found = read(name, text).expect_err(text);

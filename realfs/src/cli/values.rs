@@ -56,6 +56,14 @@ pub(crate) fn number(unit: Unit, range: &RangeInclusive<u64>, text: &str) -> Res
     unit.check(range, value).map(|()| value)
 }
 
+/// Refuses a 0 for this flag if that means the opposite of what it does elsewhere, such as in Sidekiq's `retry: 0`.
+pub(crate) fn check_zero(flag: &str, text: &str) -> Result<(), String> {
+    match flag == "max-deliveries" && text.parse() == Ok(0) {
+        true => Err("must be 1 to deliver a job only once, or off to retry it for ever".to_owned()),
+        false => Ok(()),
+    }
+}
+
 fn in_units_of(nanoseconds: u128, text: &str) -> Result<u64, String> {
     let time = duration(text)?.as_nanos();
     if !time.is_multiple_of(nanoseconds) {

@@ -49,6 +49,8 @@ pub(super) fn settings(options: &ProcessOptions) -> Result<SecurityFiles, String
     }
     if options.pair.is_some() {
         pair_settings(options)?;
+    } else if options.takeover_after_ms > 0 {
+        return Err("--takeover-after has no effect without --pair; give both, or neither".into());
     }
     secure::read(options)
 }

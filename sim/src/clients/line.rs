@@ -177,7 +177,8 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, level: &str, history: &His
                 QueueOp::GetState { offset } => format!("JOB @{topic} {partition}{offset}"),
                 QueueOp::Timeout { after_ms } => format!("CONFIGURE {name} timeout-ms={after_ms}"),
                 QueueOp::Limit(Some(Limits { concurrency, rate })) => {
-                    format!("CONFIGURE {name} concurrency={concurrency} rate={rate} rate-period-ms={RATE_PERIOD_MS}")
+                    let period = if *rate > 0 { format!(" rate-period-ms={RATE_PERIOD_MS}") } else { String::new() };
+                    format!("CONFIGURE {name} concurrency={concurrency} rate={rate}{period}")
                 }
                 QueueOp::Limit(None) => format!("CONFIGURE {name} concurrency=default rate=default"),
                 QueueOp::Release { offset } => format!("RELEASE {name} {partition}{offset}"),

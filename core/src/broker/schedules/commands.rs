@@ -16,6 +16,7 @@ use crate::io::LogKey;
 use crate::log::LogHandle;
 use crate::log::commit::PendingReply;
 use crate::operation::{HandlerOutcome, HandlerResult, Operation, Output, WakeCondition};
+use crate::recurrence;
 use crate::session::audit_schedule;
 use alloc::format;
 use alloc::rc::Rc;
@@ -101,6 +102,10 @@ impl Scheduling<'_> {
         before: Option<Schedule>,
     ) -> Result<HandlerOutcome, TransactionNotBegun> {
         let definition = Rc::new(self.checked(key, definition)?);
+        // An application that sets its schedule at each start keeps it.
+        if before.as_ref().is_none_or(|before| before.definition.cron != definition.cron) {
+            recurrence::check_intent(&definition.cron).map_err(wrong)?;
+        }
         let now_ms = self.now_ms();
         let schedule = match &before {
             Some(before) if before.definition == definition => return Ok(self.reply(op, key, false)),
@@ -125,7 +130,6 @@ impl Scheduling<'_> {
         key: &ScheduleKey,
         requested: &ScheduleDefinition,
     ) -> Result<ScheduleDefinition, RequestError> {
-        let wrong = |reason: String| RequestError::new(Code::BadRequest, reason + "; nothing was changed");
         let recurrence = self.schedules.table.recurrence_of(requested).map_err(wrong)?;
         if recurrence.next_after(self.now_ms()).is_none() {
             // That search has gone through thousands of years.
@@ -236,4 +240,8 @@ impl Scheduling<'_> {
         self.cx.outbox.push(op.id, Output::Held(reply));
         HandlerOutcome::Pending
     }
+}
+
+fn wrong(reason: String) -> RequestError {
+    RequestError::new(Code::BadRequest, reason + "; nothing was changed")
 }

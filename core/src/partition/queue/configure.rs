@@ -1,7 +1,7 @@
 //! CONFIGURE, and the other changes of a queue's settings.
 
 use super::Queue;
-use super::settings::check_settings;
+use super::settings::{check_effect, check_settings};
 use crate::api::Reply;
 use crate::context::Context;
 use crate::io::StorageError;
@@ -27,7 +27,9 @@ impl Queue {
         let Some(toml) = self.settings.changed_by(change) else {
             return Ok(HandlerOutcome::Done(self.configured(cx, topic, &op.caller)));
         };
-        check_settings(cx, topic, &change.apply(QueueSettings::default()))?;
+        let named = change.apply(QueueSettings::default());
+        check_settings(cx, topic, &named)?;
+        check_effect(&named, &toml.queue)?;
         self.settings.store(cx, self.ledger.log(), toml, Some(op.clone()));
         Ok(HandlerOutcome::BLOCKING)
     }

@@ -58,7 +58,7 @@ mod waiting;
 pub(crate) use leases::Confirmation;
 pub(crate) use lone_jobs::WorkerLoad;
 pub(super) use reads::{ClaimRequest, ReserveRequest};
-pub(super) use settings::check_settings;
+pub(super) use settings::{check_effect, check_settings};
 
 use super::topic::PartitionState;
 use crate::api::{Level, OperationId};

@@ -182,3 +182,19 @@ pub(in crate::partition) fn check_settings(
     let code = ErrorKind::BadQueueSetting(QUEUE_SETTINGS[setting as usize].name);
     Err(RequestError::new(code, format!("{what}; nothing was changed")))
 }
+
+/// Fails if a request names a setting that would have no effect in the `resulting` settings. Its default is accepted,
+/// because a client may send back all that it was shown.
+pub(in crate::partition) fn check_effect(named: &QueueSettings, resulting: &QueueSettings) -> Result<(), RequestError> {
+    let dependencies =
+        [(QueueSetting::RetryMaxMs, QueueSetting::RetryMs), (QueueSetting::RatePeriodMs, QueueSetting::Rate)];
+    for (setting, needed) in dependencies {
+        let is_named = named.get_or_default(setting) != QueueSettings::NONE.get_or_default(setting);
+        if is_named && resulting.get_or_default(needed) == 0 {
+            let [name, needed] = [setting, needed].map(|setting| QUEUE_SETTINGS[setting as usize].name);
+            let message = format!("{name} has no effect without {needed}; set both, or neither; nothing was changed");
+            return Err(RequestError::new(ErrorKind::BadQueueSetting(name), message));
+        }
+    }
+    Ok(())
+}

@@ -132,6 +132,7 @@ impl clap::FromArgMatches for Flags {
 }
 
 fn named_value(row: &'static QueueDefinition, text: &str) -> Result<NamedValue, String> {
+    values::check_zero(row.flag, text)?;
     Ok((row, row.show(values::number(row.unit, &(0..=row.max), text)?)))
 }
 
