@@ -200,7 +200,7 @@ fn the_operator_is_told_who_has_changed_something_and_repeated_refusals_are_coun
         b"CREATE @jobs\nPUB @jobs DURABLE x\nRESERVE @jobs q 1 0 1000\nSTEAL @jobs q 0\nSEEK @jobs g end\nALTER @jobs retain-ms=5000\n\
           PURGE @jobs 1\nDELETE @jobs g\nDELETE @jobs\nPURGE @jobs 1\n",
     );
-    assert!(done.ends_with("DELETED jobs g\nDELETED jobs\nERR NO_TOPIC there is no topic jobs; make it with CREATE @jobs (plimsoll topic create jobs)\n"), "{done}");
+    assert!(done.ends_with("DELETED jobs g\nDELETED jobs\nERR NO_TOPIC there is no topic jobs; create it first (plimsoll topic create jobs)\n"), "{done}");
     let who = "user=anna peer=sim:0";
     assert_eq!(
         reports(&h, "AUDIT"),

@@ -144,7 +144,7 @@ fn an_unknown_topic_must_be_created_first() {
         "GROUPS @t",
     ] {
         let reply = h.ask(a, format!("{request}\n").as_bytes());
-        assert!(reply.starts_with("ERR NO_TOPIC there is no topic t; make it with CREATE @t"), "{request}: {reply}");
+        assert!(reply.starts_with("ERR NO_TOPIC there is no topic t; create it first"), "{request}: {reply}");
     }
     h.hold(|effect, _| matches!(effect, Effect::Rename { .. }));
     h.send(a, b"CREATE @t\nPUB @t DURABLE x\n");

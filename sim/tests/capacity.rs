@@ -379,7 +379,7 @@ fn p13_an_address_has_a_quota_of_topics_and_of_groups() {
     assert_eq!(
         h.ask(client, b"CREATE @c\n"),
         "ERR BAD_REQUEST clients at sim have created 2 topics, the most that --max-topics-per-client allows; \
-         DELETE some, or raise it\n"
+         delete some, or raise it\n"
     );
     assert_eq!(h.ask(client, b"DELETE @a\nCREATE @c\n"), "DELETED a\nCREATED c\n");
     assert_eq!(h.ask(client, b"FETCH g 1 0\nRESERVE q 1 0 1000\n"), "END 0\nEND 0\n");

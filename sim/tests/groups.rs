@@ -323,7 +323,7 @@ fn p6_a_group_is_busy_while_a_seek_is_stored() {
         h.hold(|effect, path| matches!(effect, Effect::ForceDir { .. }) && path.ends_with("groups"));
         assert_eq!(h.ask(b, seek), "");
         let busy = h.ask(a, b"FETCH g 2 0\n");
-        assert!(busy.starts_with("ERR GROUP_BUSY ") && busy.contains("SEEK"), "{busy}");
+        assert!(busy.starts_with("ERR GROUP_BUSY ") && busy.contains("seek"), "{busy}");
         h.release();
         h.run();
         assert_eq!(h.replies(b), "SOUGHT 0\n");

@@ -432,7 +432,7 @@ fn a_group_is_either_ordered_or_a_work_queue() {
         ("SEEK q 0", "ERR WRONG_KIND q is a work queue"),
         ("RESERVE g 1 0 100", "ERR WRONG_KIND g is an ordered group; its verbs are FETCH and ACK\n"),
         ("CONFIRM g 0", "ERR WRONG_KIND g is an ordered group"),
-        ("CONFIRM n 0", "ERR NO_GROUP topic default has no work queue n; RESERVE makes it\n"),
+        ("CONFIRM n 0", "ERR NO_GROUP topic default has no work queue n; create it first\n"),
         ("PENDING n", "ERR NO_GROUP"),
         ("RESERVE @n q 1 0 100", "ERR NO_TOPIC"),
     ] {

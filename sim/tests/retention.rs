@@ -217,7 +217,7 @@ fn a_deleted_group_starts_again_from_the_beginning() {
     let (consumer, other) = (h.connect(), h.connect());
     assert_eq!(
         h.ask(other, b"DELETE @default g\n"),
-        "ERR NO_GROUP topic default has no group g; GROUPS @default lists them\n"
+        "ERR NO_GROUP topic default has no group g; list the topic's groups to find its name\n"
     );
     assert_eq!(brief(&h.ask(consumer, b"FETCH g 2 0\nACK g 1\n")), "MSG 0 \nMSG 1 \nEND 2\nACKED 2\n");
     assert!(h.ask(other, b"DELETE @default g\n").starts_with("ERR GROUP_BUSY"));

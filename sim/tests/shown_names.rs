@@ -9,7 +9,7 @@ fn an_error_shows_names_unescaped_except_in_a_request() {
     for (request, expected) in [
         ("PUB @orders#1 DURABLE x\n", "topic orders#1 has"),
         ("PENDING @orders#1 q:r\n", " q:r"),
-        ("READ @a:b 0 1\n", "there is no topic a:b; make it with CREATE @a%3Ab "),
+        ("READ @a:b 0 1\n", "there is no topic a:b; create it first "),
         ("READ @a%0Ab 0 1\n", "there is no topic a%0Ab;"),
     ] {
         let reply = ask(&mut h, request);

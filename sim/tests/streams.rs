@@ -135,7 +135,7 @@ fn a_file_of_lines_can_have_any_command_behind_one_for_streams() {
 fn the_hint_for_a_missing_topic_makes_that_topic() {
     let (mut h, [client, ..]) = connected(Config::default());
     let reply = h.ask(client, b"STATUS @a:b\n");
-    assert!(reply.ends_with("CREATE @a%3Ab (plimsoll topic create 'a:b')\n"), "{reply}");
+    assert!(reply.ends_with("create it first (plimsoll topic create 'a:b')\n"), "{reply}");
 }
 
 #[test]

@@ -384,7 +384,7 @@ impl Log {
         Some(Admission::Refused(RequestError::new(
             Code::OverCapacity,
             format!(
-                "topic {} has {bytes} bytes, and capacity-bytes is {capacity}; nothing of the message was stored; PURGE the topic, or raise it",
+                "topic {} has {bytes} bytes, and capacity-bytes is {capacity}; nothing of the message was stored; purge the topic, or raise it",
                 self.identity.name
             ),
         )))

@@ -108,7 +108,7 @@ impl OverTotal {
         RequestError::new(
             Code::OverCapacity,
             format!(
-                "all topics together take {} bytes of the disk, and total-capacity is {}; nothing was stored; PURGE or DELETE a topic, or raise it",
+                "all topics together take {} bytes of the disk, and total-capacity is {}; nothing was stored; purge or delete a topic, or raise it",
                 self.bytes, self.capacity
             ),
         )

@@ -282,7 +282,7 @@ impl Groups {
             return Ok(());
         }
         if group.is_sought_by_other(caller.connection()) {
-            let message = format!("a SEEK of another connection in group {name} is being carried out; try again");
+            let message = format!("a seek of another connection in group {name} is being carried out; try again");
             return Err(RequestError::new(Code::GroupBusy, message));
         }
         group.hold(caller, cx.now());
@@ -450,7 +450,8 @@ impl Groups {
         name: &str,
     ) -> HandlerResult {
         if !self.by_name.contains_key(name) {
-            let message = format!("topic {0} has no group {name}; GROUPS @{0} lists them", topic.name);
+            let message =
+                format!("topic {0} has no group {name}; list the topic's groups to find its name", topic.name);
             return Err(RequestError::new(Code::NoGroup, message));
         }
         self.take_from_other(cx, topic, &op.caller, name)?;
@@ -480,7 +481,7 @@ impl Groups {
         let delivered = self.mark_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
         let acknowledged = self.by_name.get(name).map_or(Offset(0), OrderedGroup::acknowledged);
         if offset < acknowledged.max(earlier) {
-            let message = format!("offset {offset} is acknowledged in group {name} already; FETCH what comes next");
+            let message = format!("offset {offset} is acknowledged in group {name} already; fetch what comes next");
             return Err(RequestError::new(Code::NotDelivered, message));
         }
         if offset >= delivered {
@@ -673,7 +674,7 @@ impl Groups {
 
 fn not_delivered(op: &Operation, name: &str, offset: Offset, committed: Offset) -> RequestError {
     let message = format!(
-        "offset {offset} was not delivered to {} in group {name}; FETCH it first (committed is {committed})",
+        "offset {offset} was not delivered to {} in group {name}; fetch it first (committed is {committed})",
         op.caller.consumer().as_sender()
     );
     RequestError::new(Code::NotDelivered, message)

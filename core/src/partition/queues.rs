@@ -342,5 +342,5 @@ pub(crate) fn not_created(cx: &mut Context, name: &LogName, error: StorageError)
 }
 
 pub(super) fn no_queue(topic: &PartitionState, name: &str) -> RequestError {
-    RequestError::new(Code::NoGroup, format!("topic {} has no work queue {name}; RESERVE makes it", topic.name))
+    RequestError::new(Code::NoGroup, format!("topic {} has no work queue {name}; create it first", topic.name))
 }

@@ -192,7 +192,7 @@ pub(crate) fn no_topic(name: &str) -> RequestError {
         raw if raw.contains(|c: char| c == '\'' || c.is_control()) => String::new(),
         raw => format!(" (plimsoll topic create '{raw}')"),
     };
-    let message = format!("there is no topic {name}; make it with CREATE @{name}{command}");
+    let message = format!("there is no topic {name}; create it first{command}");
     RequestError::new(Code::NoTopic, message)
 }
 
@@ -210,7 +210,7 @@ pub(super) fn no_partition(topic: &str, index: u32, count: u32) -> RequestError 
         return RequestError::new(Code::NoTopic, format!("topic {topic} has only the partitions 0 to {}", count - 1));
     }
     let message = format!(
-        "partition {index} of topic {topic} is missing; if its DELETE was interrupted, repeat that; otherwise restore a backup, or begin \
+        "partition {index} of topic {topic} is missing; if its deletion was interrupted, repeat that; otherwise restore a backup, or begin \
          it anew with ALTER @{topic} partitions={count}"
     );
     RequestError::new(Code::Corrupt, message)

@@ -625,7 +625,7 @@ impl Sessions {
 
     /// Call this before files are closed, from which replies may be sent.
     pub(crate) fn let_go_of(&mut self, cx: &Context, files: &[FileId]) {
-        let message = "what was to be read was removed meanwhile; ask STATUS for the start of the log";
+        let message = "what was to be read was removed meanwhile; read from the start of the log";
         let instead = RequestError::new(Code::OutOfRange, message);
         self.by_id.values_mut().for_each(|session| session.let_go_of(cx, files, &instead));
     }

@@ -53,7 +53,7 @@ impl Catalogue {
     ) -> HandlerResult {
         let key = &*names::folder(name);
         if key == layout::DEFAULT_TOPIC {
-            let message = format!("topic {key} can't be deleted; PURGE @{key} takes its messages away");
+            let message = format!("topic {key} can't be deleted; purge it to remove its messages");
             return Err(RequestError::new(Code::BadRequest, message));
         }
         if self.growths.contains_key(key) {

@@ -221,7 +221,7 @@ impl Catalogue {
             }
             Some(_) => Err(RequestError::new(
                 ErrorKind::OtherSettings,
-                format!("topic {name} is there already, with other settings; see SETTINGS @{name}, and use ALTER"),
+                format!("topic {name} is there already, with other settings; look at its settings, and alter them"),
             )),
         }
     }
@@ -384,10 +384,10 @@ impl Catalogue {
         let max = cx.config.topics_max as usize;
         if topics + new > max {
             let message = if topics >= max {
-                format!("there are {max} topics already, the most that --max-topics allows; DELETE some, or raise it")
+                format!("there are {max} topics already, the most that --max-topics allows; delete some, or raise it")
             } else {
                 format!(
-                    "{new} more partitions exceed the {max} topics that --max-topics allows; DELETE some, or raise it"
+                    "{new} more partitions exceed the {max} topics that --max-topics allows; delete some, or raise it"
                 )
             };
             return Err(cx.over_quota(Limit::Topics, message));
@@ -403,7 +403,7 @@ impl Catalogue {
         }
         let have = if new == 1 { "have created" } else { "would with these partitions have more than" };
         let message = format!(
-            "clients at {maker} {have} {max} topics, the most that --max-topics-per-client allows; DELETE some, or \
+            "clients at {maker} {have} {max} topics, the most that --max-topics-per-client allows; delete some, or \
              raise it"
         );
         Err(cx.over_quota(Limit::Topics, message))

@@ -177,7 +177,7 @@ impl Queue {
         let own = if let Consumer::Named(_) = consumer { self.leases().reserved_by(consumer) } else { reserved };
         u64::from(cx.config.reserved_max).checked_sub(own).filter(|left| *left > 0).ok_or_else(|| {
             let message = format!(
-                "{} has {own} messages reserved, the most that --max-reserved allows; CONFIRM or ABORT some",
+                "{} has {own} messages reserved, the most that --max-reserved allows; confirm or abort some",
                 consumer.as_sender()
             );
             RequestError::new(Code::TooManyReserved, message)

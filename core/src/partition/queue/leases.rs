@@ -222,7 +222,7 @@ impl Queue {
         error: Option<&str>,
     ) -> HandlerResult {
         if layout::is_of_dead_letters(&topic.name) {
-            let message = format!("topic {} has dead letters already; CONFIRM the job to give it up", topic.name);
+            let message = format!("topic {} has dead letters already; confirm the job to give it up", topic.name);
             return Err(RequestError::new(Code::BadRequest, message));
         }
         self.check_may_end_lease(op, offset, "nothing was rejected")?;
@@ -290,7 +290,7 @@ impl Queue {
             self.ledger.end_delay(cx, offset);
         } else {
             let message = format!(
-                "offset {offset} is neither reserved nor delayed in work queue {}; PENDING lists what is",
+                "offset {offset} is neither reserved nor delayed in work queue {}; its list of pending jobs shows what is",
                 self.name
             );
             return Err(RequestError::new(Code::NotReserved, message));
