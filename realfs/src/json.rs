@@ -26,8 +26,9 @@ impl<'de> Deserialize<'de> for Payload {
 fn decode(json: &str) -> Result<Vec<u8>, String> {
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
-    struct Encoded {
-        base64: serde_json::Value,
+    struct Encoded<'a> {
+        #[serde(borrow)]
+        base64: &'a RawValue,
     }
     if json.starts_with('"') {
         let text: String = serde_json::from_str(json).map_err(|_| "the string has an unpaired surrogate")?;
@@ -36,7 +37,7 @@ fn decode(json: &str) -> Result<Vec<u8>, String> {
     if json.starts_with('{')
         && let Ok(Encoded { base64 }) = serde_json::from_str(json)
     {
-        let text = base64.as_str().ok_or("base64 must be a string")?;
+        let text: String = serde_json::from_str(base64.get()).map_err(|_| "base64 must be a string")?;
         return STANDARD.decode(text).map_err(|error| format!("invalid base64 ({error})"));
     }
     Ok(minify(json))

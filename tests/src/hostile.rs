@@ -5,7 +5,9 @@
 
 use crate::broker::{Broker, Connection, PATIENCE};
 use crate::grammar::Grammar;
+use crate::hostile_http::{every_route, heavy_bodies, http_request, large_message};
 use crate::memory::{publish, resident_kib};
+use crate::web::{broker_with_page, request};
 use plimsoll_client::{Client, Options};
 use std::fmt;
 use std::io::{ErrorKind, Read, Write};
@@ -22,12 +24,18 @@ const BESIDE_KIB: u64 = 40 << 10;
 /// offset 50,000 in each of three work queues creates 10 MiB of that.
 const STAYS_KIB: u64 = 42 << 10;
 
+/// How often the quiet client asks for `/healthz`, and how long that may take on a busy machine.
+const PROBE_INTERVAL: Duration = Duration::from_millis(500);
+const PROBE_TIME_MAX: Duration = Duration::from_secs(5);
+
 /// One attack.
 pub struct Attack {
     /// Its name in the table.
     pub name: &'static str,
     /// What the broker is started with.
     pub settings: &'static [&'static str],
+    /// Whether it uses the port of HTTP. The quiet client then asks for `/healthz` too.
+    pub is_http: bool,
     /// How many connections attack.
     pub connections: usize,
     /// What each of them sends first.
@@ -49,6 +57,7 @@ pub struct Attack {
 const PLAIN: Attack = Attack {
     name: "",
     settings: &[],
+    is_http: false,
     connections: 0,
     once: Vec::new,
     again: |_| Vec::new(),
@@ -58,6 +67,8 @@ const PLAIN: Attack = Attack {
     is_killed: false,
     ping_factor: 1,
 };
+
+const HTTP: Attack = Attack { is_http: true, returns: true, ..PLAIN };
 
 /// All attacks.
 pub const ATTACKS: &[Attack] = &[
@@ -82,6 +93,26 @@ pub const ATTACKS: &[Attack] = &[
         ..PLAIN
     },
     Attack { name: "large half requests", connections: 200, once: large_half, ..PLAIN },
+    Attack {
+        name: "HTTP: large messages",
+        connections: 200,
+        again: |_| http_request("POST /v1/topics/topic-0/messages", &large_message()),
+        ..HTTP
+    },
+    Attack { name: "HTTP: every route", connections: 64, again: Material::every_route, ..HTTP },
+    Attack {
+        name: "HTTP: never read",
+        connections: 200,
+        again: |_| http_request("GET /v1/topics/default/messages?offset=0&max=1000000", ""),
+        reads: false,
+        ..HTTP
+    },
+    Attack {
+        name: "HTTP: waits",
+        connections: 600,
+        once: || http_request("POST /v1/topics/topic-1/queues/q/reserve", r#"{"wait_ms": 60000}"#),
+        ..HTTP
+    },
     Attack { name: "every verb", connections: 100, again: Material::every_verb, returns: true, ..PLAIN },
     Attack {
         name: "1000 clients",
@@ -115,11 +146,22 @@ pub struct Material {
     /// Publishes with an id so far.
     published: u64,
     grammar: Grammar,
+    routes: Vec<String>,
+    bodies: Vec<String>,
+    /// Requests over HTTP so far.
+    requested: usize,
 }
 
 impl Material {
     fn new(middle_time: u64) -> Material {
-        Material { middle_time, published: 0, grammar: Grammar::new(middle_time) }
+        let (grammar, routes, bodies) = (Grammar::new(middle_time), every_route(), heavy_bodies());
+        Material { middle_time, published: 0, grammar, routes, bodies, requested: 0 }
+    }
+
+    fn every_route(&mut self) -> Vec<u8> {
+        let (round, route) = (self.requested / self.routes.len(), self.requested % self.routes.len());
+        self.requested += 1;
+        http_request(&self.routes[route], &self.bodies[(round + route) % self.bodies.len()])
     }
 
     fn find(&mut self) -> Vec<u8> {
@@ -214,7 +256,16 @@ pub fn prepare(data: &Path, size: Size) {
 pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Outcome {
     let budget = format!("{BUDGET_KIB}KiB");
     let settings = [&["--memory", &budget], attack.settings].concat();
-    let broker = Broker::start(data, &settings);
+    // Also returns the address that is attacked.
+    let start = || {
+        if attack.is_http {
+            return broker_with_page(data, &settings);
+        }
+        let broker = Broker::start(data, &settings);
+        let address = broker.address().to_owned();
+        (broker, address)
+    };
+    let (broker, target) = start();
     let address = broker.address();
     let mut quiet = Client::connect(address, Options::default()).expect("the broker listens");
     let middle_time = middle_time(address);
@@ -222,9 +273,9 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
     let mut broken = Vec::new();
 
     let attackers = Attackers::default();
-    let mut pings = Vec::new();
+    let (mut pings, mut probed, mut slowest_probe) = (Vec::new(), Instant::now(), Duration::ZERO);
     std::thread::scope(|scope| {
-        scope.spawn(|| attackers.run(attack, middle_time, address));
+        scope.spawn(|| attackers.run(attack, middle_time, &target));
         let _end = EndOnDrop(&attackers);
         // On a busy machine, to connect can take much of the time.
         let mut begun = Instant::now();
@@ -235,6 +286,11 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
             let asked = Instant::now();
             quiet.ping().expect("the broker answers the quiet client");
             pings.push(asked.elapsed());
+            if attack.is_http && probed.elapsed() >= PROBE_INTERVAL {
+                probed = Instant::now();
+                assert_eq!(request(&target, "GET /healthz", &[], "").0, 200);
+                slowest_probe = slowest_probe.max(probed.elapsed());
+            }
             usage[1] = usage[1].most(Usage::of(broker.pid()));
             std::thread::sleep(Duration::from_millis(2));
         }
@@ -244,6 +300,9 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
     let ping_max = bounds.ping_p99 * attack.ping_factor;
     if ping_p99 > ping_max {
         broken.push(format!("PING took more than {ping_max:?}"));
+    }
+    if slowest_probe > PROBE_TIME_MAX {
+        broken.push(format!("/healthz took {slowest_probe:?}"));
     }
     if attack.reads
         && !(attack.again)(&mut Material::new(middle_time)).is_empty()
@@ -273,12 +332,11 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
         std::thread::sleep(Duration::from_millis(100));
     }
 
-    let mut stop = |broker: Broker, is_killed: bool| {
+    let mut stop = |(broker, target): (Broker, String), is_killed: bool| {
         let attackers = Attackers::default();
         std::thread::scope(|scope| {
-            let address = broker.address().to_string();
             let attackers = &attackers;
-            scope.spawn(move || attackers.run(attack, middle_time, &address));
+            scope.spawn(move || attackers.run(attack, middle_time, &target));
             let _end = EndOnDrop(attackers);
             std::thread::sleep(Duration::from_millis(500));
             let asked = Instant::now();
@@ -294,12 +352,12 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
             asked.elapsed()
         })
     };
-    let mut broker = broker;
+    let mut attacked = (broker, target);
     if attack.is_killed {
-        stop(broker, true);
-        broker = Broker::start(data, &settings);
+        stop(attacked, true);
+        attacked = start();
     }
-    let stop = stop(broker, false);
+    let stop = stop(attacked, false);
     if stop > bounds.stop {
         broken.push(format!("the stop took more than {:?}", bounds.stop));
     }

@@ -4,6 +4,7 @@ pub mod broker;
 pub mod draws;
 pub mod grammar;
 pub mod hostile;
+pub mod hostile_http;
 pub mod kept;
 pub mod kills;
 pub mod memory;

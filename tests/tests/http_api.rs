@@ -305,7 +305,7 @@ fn a_400_names_the_field_and_stores_nothing() {
         (PUBLISH, r#"{"vaule": 1}"#, "vaule"),
         (PUBLISH, r#"{"value": 1, "value": 2}"#, "value"),
         (PUBLISH, r#"{"value": {"base64": "?"}}"#, "value"),
-        (PUBLISH, r#"{"value": 1, "id": "1001"}"#, "id"),
+        (PUBLISH, r#"{"value": 1, "id": ""}"#, "id"),
         (PUBLISH, r#"{"value": 1, "level": "SAFE"}"#, "level"),
         (PUBLISH, r#"{"value": 1, "headers": "to"}"#, "headers"),
         (PUBLISH, r#"{"value": 1, "headers": ["to"]}"#, "headers[0]"),
@@ -489,6 +489,34 @@ fn p16_an_idempotency_key_is_an_id() {
     of_queue(&address, "POST", "/reserve", json!({}));
     let confirm = json!({"parts": [{"confirm": {"topic": "default", "queue": "q", "offsets": [0]}}]});
     assert!(!is_duplicate(transaction, "without a publish", &confirm));
+}
+
+#[test]
+fn p16_a_text_in_the_body_is_the_same_id_as_in_the_header() {
+    let (_data, _broker, address) = started(&[]);
+    let job = json!({"value": "a", "id": "order-17", "delay_ms": 3_600_000});
+    assert_eq!(done(&address, PUBLISH, &job)["duplicate"], false);
+    let headers = [JSON[0], ("Idempotency-Key", "order-17")];
+    assert!(request(&address, PUBLISH, &headers, r#"{"value": "a"}"#).2.contains(r#""duplicate":true"#));
+    let part = json!({"id": "order-18", "parts": [{"publish": {"topic": "default", "value": "b"}}]});
+    for duplicate in [false, true] {
+        assert_eq!(done(&address, "POST /v1/transactions", &part)["duplicate"], duplicate);
+    }
+    of_queue(&address, "PUT", "", json!({}));
+    let promoted = of_queue(&address, "POST", "/promote", json!({"id": "order-17"}));
+    assert_eq!(promoted, json!({"promoted": 1, "positions": ["0:0"]}));
+}
+
+#[test]
+fn p15_a_released_job_has_used_up_no_delivery() {
+    let (_data, _broker, address) = started(&[]);
+    done(&address, PUBLISH, &json!({"value": "a"}));
+    for _ in 0..2 {
+        let reserved = of_queue(&address, "POST", "/reserve", json!({"consumer": "w"}));
+        assert_eq!(reserved["messages"][0]["deliveries"], 1);
+        let released = of_queue(&address, "POST", "/release", json!({"consumer": "w", "position": "0:0"}));
+        assert_eq!(released, json!({"released": "0:0"}));
+    }
 }
 
 #[test]

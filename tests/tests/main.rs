@@ -21,6 +21,7 @@ mod groups;
 mod healing;
 mod hostile;
 mod http_api;
+mod http_limits;
 mod http_partitions;
 mod http_proxy;
 mod idle_files;

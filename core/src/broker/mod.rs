@@ -366,6 +366,12 @@ impl Broker {
         self.cx.memory.used()
     }
 
+    /// Counts what a gateway in this process uses of `--memory`. The next event goes by it.
+    #[inline]
+    pub fn set_gateway_bytes(&mut self, bytes: u64) {
+        self.cx.memory.set_gateway_bytes(bytes);
+    }
+
     /// How many connections it has closed, or not admitted, for a limit (P13).
     pub fn clients_turned_away(&self) -> u64 {
         self.cx.statistics.evicted_clients + self.sessions.turned_away()

@@ -12,6 +12,9 @@
 //! - [`MemoryCategory::Caches`] has what the others leave: the newest messages, indexes, and unpacked batches. At the
 //!   limit, they are emptied.
 //!
+//! A gateway in the same process, such as HTTP's, limits itself. What it uses is taken from the shares of clients and of
+//! messages, and each keeps at least half.
+//!
 //! `broker/budget.rs` has what is done at a limit.
 
 use crate::budget::account::{Account, Reservation};
@@ -37,7 +40,7 @@ static USES: [(u64, &str, &str); 4] = [
     (
         2,
         "topics, groups, reserved messages and remembered publishes",
-        "DELETE or CONFIRM what is not needed, remember fewer publishes (dedup-sequences), or raise --memory",
+        "delete or confirm what is not needed, remember fewer publishes (dedup-sequences), or raise --memory",
     ),
     (1, "requests and replies of clients", "try again, or raise --memory"),
     (1, "messages that wait to be written", "try again, or raise --memory"),
@@ -68,6 +71,7 @@ struct MemoryState {
     permits: Permits,
     /// Its bytes are taken from the share of [`MemoryCategory::Messages`].
     reserve: RefCell<MemoryReserve>,
+    gateway_bytes: Cell<u64>,
     limits: [Cell<u64>; 4],
     /// Whose request runs. `None`: there are no other users to protect.
     user: RefCell<Option<String>>,
@@ -95,7 +99,16 @@ impl Memory {
             limit.set(if budget == 0 { u64::MAX } else { budget / 4 * quarters });
         }
         let lent_bytes = self.0.reserve.borrow().bytes().min(self.reserve_capacity());
-        self.0.limits[MemoryCategory::Messages as usize].update(|limit| limit - lent_bytes);
+        let for_gateway = self.0.gateway_bytes.get().min(budget / 4) / 2;
+        self.0.limits[MemoryCategory::Messages as usize].update(|limit| limit - lent_bytes - for_gateway);
+        self.0.limits[MemoryCategory::Clients as usize].update(|limit| limit - for_gateway);
+    }
+
+    #[inline]
+    pub(crate) fn set_gateway_bytes(&self, bytes: u64) {
+        if self.0.gateway_bytes.replace(bytes) != bytes {
+            self.update_limits();
+        }
     }
 
     /// A new part of an account.
@@ -129,7 +142,7 @@ impl Memory {
 
     /// What all uses take together.
     pub(crate) fn used(&self) -> u64 {
-        self.0.accounts.iter().map(Account::bytes).sum()
+        self.0.accounts.iter().map(Account::bytes).sum::<u64>() + self.0.gateway_bytes.get()
     }
 
     /// How many bytes are left for this use.
@@ -156,7 +169,7 @@ impl Memory {
     pub(crate) fn left_for_caches(&self) -> u64 {
         let others = [MemoryCategory::State, MemoryCategory::Clients, MemoryCategory::Messages]
             .map(|of| self.account(of).bytes());
-        self.limit(MemoryCategory::Caches).saturating_sub(others.iter().sum())
+        self.limit(MemoryCategory::Caches).saturating_sub(others.iter().sum::<u64>() + self.0.gateway_bytes.get())
     }
 
     pub(crate) fn permits(&self) -> &Permits {
@@ -270,5 +283,17 @@ mod tests {
         );
         drop(parts);
         assert_eq!(memory.left_for_caches(), 400);
+    }
+
+    #[test]
+    fn p13_a_gateway_takes_at_most_half_of_the_shares_of_clients_and_messages() {
+        let memory = Memory::default();
+        memory.set_budget(400);
+        for (gateway, each) in [(40, 80), (100, 50), (300, 50), (0, 100)] {
+            memory.set_gateway_bytes(gateway);
+            let limits =
+                [MemoryCategory::State, MemoryCategory::Clients, MemoryCategory::Messages].map(|of| memory.limit(of));
+            assert_eq!((limits, memory.used(), memory.left_for_caches()), ([200, each, each], gateway, 400 - gateway));
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Reads the JSON of a request. An error names the field that is wrong.
 
 use super::answer::HttpError;
+use super::json_size;
 use crate::text;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{self, DeserializeOwned, MapAccess, Visitor};
@@ -13,8 +14,14 @@ use std::marker::PhantomData;
 pub(super) const INTEGER_MAX: i64 = (1 << 53) - 1;
 const NOT_AN_INTEGER: &str = "must be a whole number, at most 2^53 - 1";
 
-/// Reads a body from its source text.
+/// Reads a body that has no messages.
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, HttpError> {
+    json_size::check(&text::decode(body).map_err(not_understood)?)?;
+    parse_with_messages(body)
+}
+
+/// Reads a body in which only messages may be any JSON. They stay text, so their shape takes no memory.
+pub(super) fn parse_with_messages<T: DeserializeOwned>(body: &[u8]) -> Result<T, HttpError> {
     let body = text::decode(body).map_err(not_understood)?;
     let mut deserializer = serde_json::Deserializer::from_str(&body);
     let parsed = serde_path_to_error::deserialize(&mut deserializer).map_err(|error| {

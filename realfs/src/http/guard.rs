@@ -20,6 +20,10 @@ use std::net::IpAddr;
 /// Addresses that can be asked for by any name.
 const FOR_MONITORING: [&str; 3] = ["/metrics", "/healthz", "/readyz"];
 
+pub(super) fn is_for_monitoring(head: &Parts) -> bool {
+    head.method == Method::GET && FOR_MONITORING.contains(&head.uri.path())
+}
+
 /// Refuses a request that may come from a script of another site. `certificate`: the broker's, with HTTPS.
 pub(super) fn check(
     head: &Parts,
@@ -28,7 +32,7 @@ pub(super) fn check(
 ) -> Result<(), HttpError> {
     let forbidden = |message: &str| Err(HttpError::new(StatusCode::FORBIDDEN, message));
     let text = |name: HeaderName| head.headers.get(name).map(|value| value.to_str().unwrap_or("?"));
-    if head.method == Method::GET && FOR_MONITORING.contains(&head.uri.path()) {
+    if is_for_monitoring(head) {
         return Ok(());
     }
     let host = text(header::HOST).unwrap_or_default();

@@ -5,13 +5,15 @@
 //!
 //! | file | what it does |
 //! |---|---|
-//! | `server.rs` | connections, and their limits |
+//! | `server.rs` | serves connections |
+//! | `capacity.rs` | the shares of memory and of connections to the broker |
+//! | `places.rs`, `receive.rs` | the limits on connections, and on bodies |
 //! | `tls.rs` | HTTPS, for an address that other machines reach |
 //! | `guard.rs` | keeps scripts of other web sites out |
 //! | `allowed.rs`, `cors.rs` | the hosts and origins that are let in |
 //! | `routes.rs` | the router of a broker, and the routes of the page and of monitoring |
 //! | `answer.rs` | requests and answers as data |
-//! | `body.rs` | reads the JSON of a request |
+//! | `body.rs`, `json_size.rs` | read the JSON of a request |
 //! | `caller.rs` | who has sent a request |
 //! | `access.rs` | connects to the broker on behalf of whoever asks |
 //! | `measures.rs` | everything that is measured, taken at most twice a second |
@@ -33,6 +35,7 @@ mod api;
 mod body;
 mod browse;
 mod caller;
+mod capacity;
 mod console;
 mod cors;
 mod failed;
@@ -40,15 +43,18 @@ mod family;
 mod guard;
 mod history;
 mod jobs;
+mod json_size;
 mod kafka_groups;
 mod kafka_transactions;
 mod measures;
 mod messages;
 mod operations;
 mod page_call;
+mod places;
 mod process;
 mod prometheus;
 mod queue;
+mod receive;
 mod routes;
 mod schedules;
 mod search;
@@ -61,8 +67,9 @@ mod topics;
 pub(crate) use allowed::Allowed;
 pub(crate) use standby::{StandbyState, StandbyStatus};
 
-use crate::server::{Connector, HttpAddress, LogFormat, ServerTls};
+use crate::server::{Connector, GatewayMemory, HttpAddress, HttpDescriptors, LogFormat, ServerTls};
 use access::Access;
+use capacity::Capacity;
 use history::History;
 use measures::Measures;
 use plimsoll_core::effect::{FieldValue, Report};
@@ -70,8 +77,9 @@ use server::Site;
 use std::io;
 use std::net::TcpListener;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::thread::JoinHandle;
-use tokio::sync::{Semaphore, oneshot, watch};
+use tokio::sync::{oneshot, watch};
 
 /// What every request needs.
 struct Gateway {
@@ -80,17 +88,17 @@ struct Gateway {
     history: History,
     log: LogFormat,
     pool: api::Pool,
-    /// Limits the requests of the page that run as tasks.
-    page_turns: Semaphore,
+    capacity: Arc<Capacity>,
     memory: api::AnswerMemory,
-    followers: api::Followers,
+    lines: api::Lines,
+    turns: routes::Turns,
 }
 
 /// What the process says about its HTTP server.
 pub(crate) struct Options<'a> {
     pub(crate) address: &'a HttpAddress,
     pub(crate) allowed: &'a Allowed,
-    pub(crate) connections_max: usize,
+    pub(crate) descriptors: HttpDescriptors,
     pub(crate) data: PathBuf,
     pub(crate) log: LogFormat,
     /// `None`: plain HTTP.
@@ -118,17 +126,25 @@ pub(crate) fn listen(address: &HttpAddress, log: LogFormat) -> io::Result<Option
 /// # Errors
 /// The process has no descriptor or no thread left.
 pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Connector) -> io::Result<()> {
-    let Options { address, allowed, connections_max, data, log, tls } = options;
+    let Options { address, allowed, descriptors, data, log, tls } = options;
     announce(&listener, tls.is_some(), log)?;
     let allowed = with_own_name(allowed, address);
+    let capacity = Arc::new(Capacity::new(connector.memory(), descriptors, log));
     let access = Access::new(connector);
     let history = History::start(access.clone(), data.clone())?;
     let measures = Measures::new(access.clone(), data);
-    let (pool, followers) = (api::Pool::new(connections_max), api::Followers::new(connections_max));
-    let memory = api::AnswerMemory::default();
-    let page_turns = Semaphore::new(server::ANSWERS_MAX);
-    let router = routes::router(Gateway { access, measures, history, log, pool, page_turns, memory, followers });
-    let site = Site { router, allowed, connections_max, log: Some(log), tls };
+    let gateway = Gateway {
+        access,
+        measures,
+        history,
+        log,
+        pool: api::Pool::new(capacity.idle_connections),
+        capacity: capacity.clone(),
+        memory: api::AnswerMemory(capacity.answers.clone()),
+        lines: api::Lines::default(),
+        turns: routes::Turns::default(),
+    };
+    let site = Site { router: routes::router(gateway), allowed, capacity, log: Some(log), tls };
     server::start(listener, site, std::future::pending::<()>()).map(drop)
 }
 
@@ -137,10 +153,12 @@ pub(crate) struct StandbyServer(Option<(oneshot::Sender<()>, JoinHandle<()>)>);
 
 impl StandbyServer {
     pub(crate) fn start(listener: &TcpListener, options: Options<'_>, status: StandbyStatus) -> io::Result<Self> {
-        let Options { address, allowed, connections_max, data, log, tls } = options;
+        let Options { address, allowed, descriptors, data, log, tls } = options;
         announce(listener, tls.is_some(), log)?;
         let allowed = with_own_name(allowed, address);
-        let site = Site { router: standby::router(status, data), allowed, connections_max, log: None, tls };
+        // It serves only monitoring, for which the smallest shares are enough.
+        let capacity = Arc::new(Capacity::new(&Arc::new(GatewayMemory::new(0)), descriptors, log));
+        let site = Site { router: standby::router(status, data), allowed, capacity, log: None, tls };
         let (running, end) = oneshot::channel();
         Ok(StandbyServer(Some((running, server::start(listener.try_clone()?, site, end)?))))
     }

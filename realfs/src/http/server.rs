@@ -1,13 +1,16 @@
-//! Connections of web browsers and monitoring, with limits on their number, their time and the size of what they send.
+//! Serves the connections of HTTP, with limits on their time.
 
 use super::answer::{Answer, CompleteRequest, EVENTS, HttpError, ask_to_sign_in};
 use super::caller::Caller;
+use super::capacity::Capacity;
+use super::places::{Place, Places};
+use super::receive::{self, REQUEST_TIME};
 use super::{Allowed, cors, guard, tls};
 use crate::server::{LogFormat, ServerTls};
 use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
-use http_body_util::{BodyExt, Limited};
+use bytes::Bytes;
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
@@ -25,26 +28,20 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::sync::{Semaphore, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
 use tower_service::Service;
 
-/// How many requests of the page are answered at the same time in threads, and how many in tasks. Each needs a
-/// connection to the broker.
-pub(super) const ANSWERS_MAX: usize = 8;
-/// The most bytes of a request's body. The largest one publishes a message.
-const BODY_BYTES_MAX: usize = 2 << 20;
-/// How long a request may take to arrive.
-const REQUEST_TIME: Duration = Duration::from_secs(10);
+/// The most bytes of the buffer of a connection, and so of the head of a request.
+const BUFFER_BYTES_MAX: usize = 64 << 10;
 /// How long a connection may live. Browsers and Prometheus connect again by themselves. So a client that doesn't read its
 /// answer can't keep a connection for ever. Who follows a topic may stay.
 const CONNECTION_TIME: Duration = Duration::from_secs(120);
-/// How long the last answer may take then.
+/// How long the client has then to take the last answer, and how long on a spare place that another client needs.
 const GRACE: Duration = Duration::from_secs(30);
+const SPARE_GRACE: Duration = Duration::from_secs(1);
 /// A client that has taken nothing for so long is disconnected.
 const STALL_MS: u32 = 30_000;
-/// While a client waits for a place, connections are closed that have had no request for so long.
-const IDLE_WHEN_CROWDED: Duration = Duration::from_millis(500);
 /// How long nobody is accepted after the process has run out of descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(200);
 /// The first byte that a TLS client sends.
@@ -65,8 +62,7 @@ const HEADERS: [(header::HeaderName, &str); 5] = [
 pub(super) struct Site {
     pub(super) router: Router,
     pub(super) allowed: Allowed,
-    /// More connections than this wait to be accepted.
-    pub(super) connections_max: usize,
+    pub(super) capacity: Arc<Capacity>,
     /// Where to warn of TLS clients. `None`: nowhere.
     pub(super) log: Option<LogFormat>,
     /// `None`: plain HTTP.
@@ -80,8 +76,7 @@ pub(super) fn start(
     end: impl Future + Send + 'static,
 ) -> io::Result<std::thread::JoinHandle<()>> {
     listener.set_nonblocking(true)?;
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().max_blocking_threads(ANSWERS_MAX).build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let serve = move || {
         runtime.block_on(async {
             if let Ok(listener) = tokio::net::TcpListener::from_std(listener) {
@@ -94,85 +89,48 @@ pub(super) fn start(
 }
 
 async fn accept(listener: tokio::net::TcpListener, site: Arc<Site>) {
-    let places = Arc::new(Semaphore::new(site.connections_max));
-    let is_crowded = watch::Sender::new(false);
+    let places = Places::new(site.capacity.clone());
     loop {
         let Ok((stream, peer)) = listener.accept().await else {
             sleep(ACCEPT_PAUSE).await;
             continue;
         };
-        let place = if let Ok(place) = places.clone().try_acquire_owned() {
-            place
-        } else {
-            is_crowded.send_replace(true);
-            let place = places.clone().acquire_owned().await.expect("it is never closed");
-            is_crowded.send_replace(false);
-            place
-        };
-        let (site, activity) = (site.clone(), Activity::new(is_crowded.subscribe()));
-        tokio::spawn(async move {
-            talk(stream, peer, &site, &activity).await;
-            drop(place);
-        });
-    }
-}
-
-/// Tells when a connection has to give its place to a client that waits, which may be a health check.
-struct Activity {
-    is_crowded: watch::Receiver<bool>,
-    /// `None`: a request is being answered.
-    idle_since: watch::Sender<Option<Instant>>,
-}
-
-impl Activity {
-    fn new(is_crowded: watch::Receiver<bool>) -> Activity {
-        Activity { is_crowded, idle_since: watch::Sender::new(Some(Instant::now())) }
-    }
-
-    fn begin_request(&self) {
-        self.idle_since.send_replace(None);
-    }
-
-    /// A busy client is told in a response, because closing its connection could cut off its next request.
-    fn end_request(&self, headers: &mut HeaderMap) {
-        self.idle_since.send_replace(Some(Instant::now()));
-        if *self.is_crowded.borrow() {
-            headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
-        }
-    }
-
-    async fn until_idle_and_crowded(&self) {
-        let mut is_crowded = self.is_crowded.clone();
-        while is_crowded.wait_for(|is_crowded| *is_crowded).await.is_ok() {
-            let idle = self.idle_since.borrow().map_or(Duration::ZERO, |since| since.elapsed());
-            if idle >= IDLE_WHEN_CROWDED {
-                return;
-            }
-            sleep(IDLE_WHEN_CROWDED - idle).await;
-        }
+        let (site, place) = (site.clone(), places.take().await);
+        tokio::spawn(async move { talk(stream, peer, &site, &place).await });
     }
 }
 
 /// Answers the requests of one connection. How it ends matters only to the client.
-async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site, activity: &Activity) {
+async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site, place: &Place) {
     // An error means that the client has left already.
     let _ = sockopt::set_tcp_user_timeout(&stream, STALL_MS);
     let mut first = [0];
     tokio::select! {
         biased;
         _ = stream.peek(&mut first) => {}
-        _ = timeout(REQUEST_TIME, activity.until_idle_and_crowded()) => return,
+        _ = timeout(REQUEST_TIME, place.until_in_the_way()) => return,
     }
-    let ([TLS_HANDSHAKE], Some(mut current)) = (first, site.tls.clone()) else {
-        if let ([TLS_HANDSHAKE], Some(log)) = (first, site.log) {
-            warn_of_tls(log, peer);
-        }
-        return answer_all(stream, &Peer { address: peer, shown_certificate: None }, site, activity).await;
-    };
+    if let ([TLS_HANDSHAKE], Some(current)) = (first, site.tls.clone()) {
+        // Boxed, so that plain connections need no memory for the state of TLS.
+        return Box::pin(talk_with_tls(stream, peer, current, site, place)).await;
+    }
+    if let ([TLS_HANDSHAKE], Some(log)) = (first, site.log) {
+        warn_of_tls(log, peer);
+    }
+    answer_all(stream, &Peer { address: peer, shown_certificate: None }, site, place).await;
+}
+
+async fn talk_with_tls(
+    stream: tokio::net::TcpStream,
+    peer: SocketAddr,
+    mut current: watch::Receiver<ServerTls>,
+    site: &Site,
+    place: &Place,
+) {
     let accepted = tokio::select! {
         biased;
         accepted = tls::accept(stream, &mut current) => accepted,
-        _ = timeout(REQUEST_TIME, activity.until_idle_and_crowded()) => return,
+        _ = timeout(REQUEST_TIME, place.until_in_the_way()) => return,
     };
     let Ok((stream, shown_certificate)) = accepted else { return };
     let client_chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
@@ -180,7 +138,7 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site, acti
     tokio::select! {
         biased;
         () = tls::until_untrusted(current, &client_chain) => {}
-        () = answer_all(stream, &peer, site, activity) => {}
+        () = answer_all(stream, &peer, site, place) => {}
     }
 }
 
@@ -191,36 +149,48 @@ struct Peer {
     shown_certificate: Option<CertificateDer<'static>>,
 }
 
-async fn answer_all(stream: impl AsyncRead + AsyncWrite + Unpin, peer: &Peer, site: &Site, activity: &Activity) {
+async fn answer_all(stream: impl AsyncRead + AsyncWrite + Unpin, peer: &Peer, site: &Site, place: &Place) {
     let (has_asked, follows) = (&AtomicBool::new(false), &AtomicBool::new(false));
     let service = service_fn(|request: Request<Incoming>| async move {
         let (head, body) = request.into_parts();
         has_asked.store(true, Ordering::Relaxed);
-        activity.begin_request();
-        let mut response = answer(&head, body, peer, site).await.into_response();
+        place.begin_request();
+        let mut response = answer(&head, body, peer, site, place).await.into_response();
         let status = response.status();
         let headers = response.headers_mut();
         follows.fetch_or(has_events(headers), Ordering::Relaxed);
         add_headers(status, headers);
         cors::add_headers(&head, &site.allowed, headers);
-        activity.end_request(headers);
+        if place.end_request() {
+            headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+        }
         Ok::<_, Infallible>(response)
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(REQUEST_TIME)
+        .max_buf_size(BUFFER_BYTES_MAX)
         .serve_connection(TokioIo::new(stream), service);
     let mut connection = pin!(connection);
     tokio::select! {
         biased;
         _ = connection.as_mut() => return,
-        _ = timeout(CONNECTION_TIME, activity.until_idle_and_crowded()) => {}
+        _ = timeout(CONNECTION_TIME, place.until_in_the_way()) => {}
     }
     connection.as_mut().graceful_shutdown();
     if follows.load(Ordering::Relaxed) {
         let _ = connection.await;
     } else if has_asked.load(Ordering::Relaxed) {
-        let _ = timeout(GRACE, connection).await;
+        let displaced = async {
+            place.until_displaced().await;
+            place.until_idle_for(SPARE_GRACE).await;
+        };
+        tokio::select! {
+            biased;
+            _ = connection => {}
+            () = place.until_idle_for(GRACE) => {}
+            () = displaced => {}
+        }
     }
 }
 
@@ -235,23 +205,42 @@ fn warn_of_tls(log: LogFormat, peer: SocketAddr) {
     });
 }
 
-/// Applies the guard and the limits of a body, which hold for every address, and then asks the router.
-async fn answer(head: &Parts, body: Incoming, peer: &Peer, site: &Site) -> Result<Response, HttpError> {
+/// Applies the guard and the limits, which hold for every address, and returns the body.
+async fn admit(head: &Parts, body: &mut Incoming, peer: &Peer, site: &Site, place: &Place) -> Result<Bytes, HttpError> {
     if site.tls.is_some() && peer.shown_certificate.is_none() {
         tls::check_plain(head)?;
     }
     guard::check(head, &site.allowed, peer.shown_certificate.as_ref())?;
+    if guard::is_for_monitoring(head) {
+        return Ok(Bytes::new());
+    }
+    place.make_regular().await?;
+    receive::body(body, &site.capacity.bodies).await
+}
+
+async fn answer(
+    head: &Parts,
+    mut body: Incoming,
+    peer: &Peer,
+    site: &Site,
+    place: &Place,
+) -> Result<Response, HttpError> {
+    let body = match admit(head, &mut body, peer, site, place).await {
+        Ok(body) => body,
+        // Such a client is slow, or waits for the answer before it sends a large body.
+        Err(error) if error.status == StatusCode::REQUEST_TIMEOUT || awaits_refusal(head, &error) => return Err(error),
+        Err(error) => {
+            tokio::select! {
+                biased;
+                () = receive::discard(body) => {}
+                () = place.until_displaced() => {}
+            }
+            return Err(error);
+        }
+    };
     if cors::is_preflight(head) {
         return Ok((StatusCode::NO_CONTENT, Answer::text("")).into_response());
     }
-    let body = match timeout(REQUEST_TIME, Limited::new(body, BODY_BYTES_MAX).collect()).await {
-        Ok(Ok(body)) => body.to_bytes(),
-        Ok(Err(_)) => {
-            let message = format!("the request has no end, or more than {BODY_BYTES_MAX} bytes");
-            return Err(HttpError::new(StatusCode::PAYLOAD_TOO_LARGE, &message));
-        }
-        Err(_) => return Err(HttpError::new(StatusCode::REQUEST_TIMEOUT, "the request did not arrive in time")),
-    };
     let caller = Caller::new(peer.address, &head.headers);
     let has_login = caller.login.is_some();
     let path = head.uri.path().to_owned();
@@ -261,6 +250,10 @@ async fn answer(head: &Parts, body: Incoming, peer: &Peer, site: &Site) -> Resul
     // A router is always ready, so it needs no `poll_ready`.
     let Ok(response) = site.router.clone().call(request).await;
     Ok(if has_login { response } else { ask_to_sign_in(response) })
+}
+
+fn awaits_refusal(head: &Parts, error: &HttpError) -> bool {
+    error.status == StatusCode::PAYLOAD_TOO_LARGE && head.headers.contains_key(header::EXPECT)
 }
 
 fn has_events(headers: &HeaderMap) -> bool {

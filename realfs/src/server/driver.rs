@@ -176,7 +176,7 @@ impl<'a> Driver<'a> {
     ) -> io::Result<Driver<'a>> {
         let poll = Poll::new()?;
         let waker = Arc::new(Waker::new(poll.registry(), WAKER)?);
-        let (connector, local) = Connector::new(waker.clone());
+        let (connector, local) = Connector::new(waker.clone(), broker.config().memory_bytes);
         let timer =
             rustix::time::timerfd_create(TimerfdClockId::Monotonic, TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC)?;
         poll.registry().register(&mut SourceFd(&timer.as_raw_fd()), TIMER, Interest::READABLE)?;
@@ -189,8 +189,8 @@ impl<'a> Driver<'a> {
         if (shares.sockets as u64) < u64::from(options.config.connections_max) {
             options.log.warn(format!(
                 "the process may have {limit} descriptors, enough for {} clients at once, and {} of HTTP; more \
-                 than that wait to be accepted; raise ulimit -n",
-                shares.sockets, shares.http_connections
+                 than that wait to be accepted, or are refused; raise ulimit -n",
+                shares.sockets, shares.http.connections
             ));
         }
         let passwords = Passwords::new(waker.clone());
@@ -277,6 +277,7 @@ impl<'a> Driver<'a> {
         }
         self.tell(Event::Start);
         loop {
+            self.broker.set_gateway_bytes(self.connector.memory().used());
             self.receive_relayed();
             self.take_from_workers();
             self.complete();
@@ -691,6 +692,7 @@ impl<'a> Driver<'a> {
                 config.memory_bytes = memory::budget(config.memory_bytes);
                 self.options.config = config.clone();
                 self.tell(Event::Reconfigure { config: Box::new(config), changed_elsewhere, kept_elsewhere: kept });
+                self.connector.memory().set_budget(self.broker.config().memory_bytes);
             }
             Err(message) => {
                 let fields = vec![("reason", FieldValue::Text(message))];

@@ -23,6 +23,38 @@ pub(crate) struct Connector {
     lacks_store: Arc<AtomicBool>,
     last_scrape_seconds: Arc<AtomicU64>,
     longest_turn: Arc<LongestTurn>,
+    memory: Arc<GatewayMemory>,
+}
+
+/// What a gateway and the broker tell each other about `--memory`, in bytes.
+pub(crate) struct GatewayMemory {
+    budget: AtomicU64,
+    used: AtomicU64,
+}
+
+impl GatewayMemory {
+    pub(crate) fn new(budget: u64) -> GatewayMemory {
+        GatewayMemory { budget: AtomicU64::new(budget), used: AtomicU64::new(0) }
+    }
+
+    /// All of `--memory`.
+    pub(crate) fn budget(&self) -> u64 {
+        self.budget.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_budget(&self, budget: u64) {
+        self.budget.store(budget, Ordering::Relaxed);
+    }
+
+    /// What the gateway takes of it.
+    pub(crate) fn used(&self) -> u64 {
+        self.used.load(Ordering::Relaxed)
+    }
+
+    /// A part of what the gateway takes has changed its size.
+    pub(crate) fn replace_part(&self, before: u64, after: u64) {
+        self.used.fetch_add(after.wrapping_sub(before), Ordering::Relaxed);
+    }
 }
 
 /// A client that has connected from inside the process.
@@ -35,10 +67,15 @@ pub(super) struct LocalClient {
 
 impl Connector {
     /// A connector, and where the event loop receives the new clients.
-    pub(super) fn new(waker: Arc<Waker>) -> (Connector, Receiver<LocalClient>) {
+    pub(super) fn new(waker: Arc<Waker>, memory_budget: u64) -> (Connector, Receiver<LocalClient>) {
         let (new, clients) = channel();
         let (lacks_store, last_scrape_seconds, longest_turn) = Default::default();
-        (Connector { new, waker, lacks_store, last_scrape_seconds, longest_turn }, clients)
+        let memory = Arc::new(GatewayMemory::new(memory_budget));
+        (Connector { new, waker, lacks_store, last_scrape_seconds, longest_turn, memory }, clients)
+    }
+
+    pub(crate) fn memory(&self) -> &Arc<GatewayMemory> {
+        &self.memory
     }
 
     /// See [`Broker::lacks_store`](plimsoll_core::broker::Broker::lacks_store).

@@ -200,11 +200,10 @@ fn http_options<'a>(
 ) -> http::Options<'a> {
     let is_local = page.local_addr().is_ok_and(preflight::is_loopback);
     let tls = tls.filter(|_| !is_local).map(CurrentTls::subscribe);
-    let connections_max = descriptors::http_connections(options);
     http::Options {
         address: &options.http,
         allowed: &options.http_allowed,
-        connections_max,
+        descriptors: descriptors::for_http(options),
         data,
         log: options.log,
         tls,

@@ -4,6 +4,7 @@ use super::actions::Actions;
 use super::fields::Consumer;
 use super::pool::PooledConnection;
 use crate::http::answer::{CompleteRequest, HttpError};
+use crate::http::capacity::Held;
 use crate::http::{Gateway, body};
 use axum::extract::{FromRequestParts, Query};
 use hyper::StatusCode;
@@ -27,6 +28,8 @@ pub(super) struct Call {
     idempotency_key: String,
     /// The names in the path.
     pub(super) names: Vec<String>,
+    /// Its place among the requests that are being carried out.
+    place: Option<Held>,
 }
 
 impl FromRequestParts<Arc<Gateway>> for Call {
@@ -42,7 +45,8 @@ impl FromRequestParts<Arc<Gateway>> for Call {
             head.headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned());
         let idempotency_key =
             head.headers.get_all("idempotency-key").iter().map(text_of).collect::<Vec<_>>().join(", ");
-        Ok(Call { gateway: gateway.clone(), request, parameters, last_event, idempotency_key, names })
+        let place = Some(gateway.capacity.requests.take_or_refuse(1).await?);
+        Ok(Call { gateway: gateway.clone(), request, parameters, last_event, idempotency_key, names, place })
     }
 }
 
@@ -61,6 +65,16 @@ impl Call {
     /// The group or the work queue.
     pub(super) fn group(&self) -> &str {
         &self.names[1]
+    }
+
+    /// The path with its parameters.
+    pub(super) fn address(&self) -> String {
+        format!("{} {:?}", self.request.path, self.parameters)
+    }
+
+    /// Gives up its place and its body, because it may wait for long.
+    pub(super) fn make_room(&mut self) {
+        (self.place, self.request.body) = Default::default();
     }
 
     /// The JSON object in the body.
@@ -102,11 +116,14 @@ impl Call {
     }
 
     /// The id of a publish: that of the body, or else the header `Idempotency-Key`.
-    pub(super) fn id(&self, of_body: Option<(u64, u32)>) -> Option<Id<'_>> {
+    pub(super) fn id<'a>(&'a self, of_body: Option<&'a str>) -> Option<Id<'a>> {
+        if let Some(text) = of_body {
+            return Some(producer_and_sequence(text).map_or(Id::Text(text), Id::Numbers));
+        }
         let key = self.idempotency_key.as_str();
         // The IETF's draft puts the key in quotes, and most clients don't.
         let key = key.strip_prefix('"').and_then(|key| key.strip_suffix('"')).unwrap_or(key);
-        of_body.map(Id::Numbers).or((!key.is_empty()).then_some(Id::Text(key)))
+        (!key.is_empty()).then_some(Id::Text(key))
     }
 
     /// Refuses fields of the body in the address. To ignore `?level=REPLICATED` would report success for something that was not done.
@@ -134,6 +151,11 @@ impl Call {
     pub(super) async fn consumer(&self, name: &Consumer) -> Result<PooledConnection, HttpError> {
         self.actions().consumer(&name.0).await
     }
+}
+
+fn producer_and_sequence(id: &str) -> Option<(u64, u32)> {
+    let (producer, sequence) = id.split_once(':').filter(|_| !id.contains('+'))?;
+    Some((producer.parse().ok()?, sequence.parse().ok()?))
 }
 
 /// The names in a path that the router has matched: `/v1/topics/{name}/…/{name}/…`.

@@ -9,6 +9,7 @@ use super::level::{Level, Strict};
 use super::offsets::{one_message, several_messages};
 use super::openapi::Json;
 use super::position::Position;
+use super::waiting::Wait;
 use crate::http::answer::HttpError;
 use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};
@@ -38,21 +39,25 @@ struct Fetch {
 
 /// Get the messages that the group has not acknowledged
 #[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/fetch", request_body = Fetch)]
-pub(super) async fn fetch(call: Call) -> Result<Json<Messages<'static>>, HttpError> {
+pub(super) async fn fetch(mut call: Call) -> Result<Json<Messages<'static>>, HttpError> {
     call.refuse_in_query(&["ack", "ack_position"])?;
     let Fetch { consumer, max, wait_ms, ack, ack_position, .. } = call.body()?;
     let mut done = Vec::from_iter(ack_position.map(|position| position.0));
     if let Some(Offset(offset)) = ack {
         done.push(one_message(&call, call.topic(), Some(offset), None, "").await?);
     }
-    let mut client = call.consumer(&consumer).await?;
-    for last in done {
-        client.ack(call.topic(), call.group(), last, Level::default().0).await?;
+    let mut wait = Wait::begin(&mut call, wait_ms.0);
+    loop {
+        let mut client = call.consumer(&consumer).await?;
+        for last in done.drain(..) {
+            client.ack(call.topic(), call.group(), last, Level::default().0).await?;
+        }
+        let requested = MessageSource::OfGroup(call.group());
+        let delivery = call.gateway.memory.answer(&mut client, call.topic(), &requested, (max.0, wait.ms())).await?;
+        if !delivery.is_empty || !wait.next_turn(&mut call, client).await? {
+            return Ok(delivery.answer);
+        }
     }
-    call.gateway
-        .memory
-        .answer(&mut client, call.topic(), &MessageSource::OfGroup(call.group()), (max.0, wait_ms.0))
-        .await
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -167,12 +172,18 @@ fn one() -> Max {
 
 /// Reserve messages that nobody else has
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", request_body = Reserve)]
-pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, HttpError> {
+pub(super) async fn reserve(mut call: Call) -> Result<Json<Messages<'static>>, HttpError> {
     let Reserve { consumer, max, wait_ms, lease_ms, no_create, .. } = call.body()?;
-    let mut client = call.consumer(&consumer).await?;
-    client.introduce_worker(&WorkerTerms { creates_no_queue: no_create, ..WorkerTerms::default() });
-    let requested = MessageSource::OfQueue(call.group(), lease_ms.map_or(0, |LeaseMs(lease_ms)| lease_ms));
-    call.gateway.memory.answer(&mut client, call.topic(), &requested, (max.0, wait_ms.0)).await
+    let mut wait = Wait::begin(&mut call, wait_ms.0);
+    loop {
+        let mut client = call.consumer(&consumer).await?;
+        client.introduce_worker(&WorkerTerms { creates_no_queue: no_create, ..WorkerTerms::default() });
+        let requested = MessageSource::OfQueue(call.group(), lease_ms.as_ref().map_or(0, |lease_ms| lease_ms.0));
+        let delivery = call.gateway.memory.answer(&mut client, call.topic(), &requested, (max.0, wait.ms())).await?;
+        if !delivery.is_empty || !wait.next_turn(&mut call, client).await? {
+            return Ok(delivery.answer);
+        }
+    }
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -270,13 +281,16 @@ pub(super) async fn abort(call: Call) -> Result<Json<Aborted>, HttpError> {
     let job = one_message(&call, call.topic(), offset, position, "").await?;
     let mut client = call.consumer(&consumer).await?;
     let reason = reason.unwrap_or_default();
-    client.abort(call.topic(), call.group(), job, delay_ms, &reason).await.map_err(|error| {
-        match error.known_cause() {
-            Some(Cause::DelayTooLong) => HttpError::of(&error).in_field("delay_ms"),
-            _ => HttpError::of(&error),
-        }
-    })?;
+    client.abort(call.topic(), call.group(), job, delay_ms, &reason).await.map_err(|error| error_of_delay(&error))?;
     Ok(Json::new(&Aborted { aborted: job.offset, position }))
+}
+
+/// The error of a request that has the field `delay_ms`.
+pub(super) fn error_of_delay(error: &Error) -> HttpError {
+    match error.known_cause() {
+        Some(Cause::DelayTooLong) => HttpError::of(error).in_field("delay_ms"),
+        _ => HttpError::of(error),
+    }
 }
 
 #[derive(Deserialize, ToSchema)]

@@ -5,27 +5,26 @@ use super::form::{Messages, Page};
 use super::openapi::Json;
 use super::position::Position;
 use crate::http::answer::HttpError;
+use crate::http::capacity::{Held, Share};
 use hyper::body::Bytes;
 use plimsoll_client::{self as client, AsyncClient, Batch, Code, Delivered, Error, Failed, FailedPage};
 use serde::Serialize;
 use std::sync::Arc;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// How much memory all answers with messages may take, and how much one of them is counted as before its size is known: a reply of the
-/// broker, and the same as JSON.
-const ALL_KIB: usize = 64 << 10;
-const LARGEST_KIB: u32 = 16 << 10;
+/// What an answer counts as before its size is known: a reply of the broker, and the same as JSON. In a small share it
+/// counts as less, so that a few fit.
+const LARGEST_BYTES: u64 = 16 << 20;
+const AT_ONCE_MIN: u64 = 4;
 /// A page of this size takes no further log.
 const PAGE_BYTES: usize = 512 << 10;
 
-/// The memory for answers with messages, in KiB.
-#[derive(Clone)]
-pub(crate) struct AnswerMemory(Arc<Semaphore>);
+/// The memory for answers with messages.
+pub(crate) struct AnswerMemory(pub(in crate::http) Arc<Share>);
 
-impl Default for AnswerMemory {
-    fn default() -> AnswerMemory {
-        AnswerMemory(Arc::new(Semaphore::new(ALL_KIB)))
-    }
+/// An answer with messages, or without any.
+pub(super) struct Delivery {
+    pub(super) answer: Json<Messages<'static>>,
+    pub(super) is_empty: bool,
 }
 
 /// Which messages somebody wants.
@@ -57,18 +56,6 @@ impl MessageSource<'_> {
     }
 }
 
-/// A part of an answer that takes memory until it was sent.
-struct Written {
-    bytes: Vec<u8>,
-    _memory: OwnedSemaphorePermit,
-}
-
-impl AsRef<[u8]> for Written {
-    fn as_ref(&self) -> &[u8] {
-        &self.bytes
-    }
-}
-
 impl AnswerMemory {
     /// Asks for messages, and writes them with `write`. If there is none, waits for the first one. Also returns the offset after the last
     /// message.
@@ -80,17 +67,19 @@ impl AnswerMemory {
         (max, wait_ms): (u64, u64),
         write: impl Fn(Batch<'_>) -> Vec<u8>,
     ) -> Result<(Bytes, Option<u64>), HttpError> {
-        let memory = self.reserve().await;
+        let memory = self.reserve().await?;
         let batch = requested.ask(client, topic, max, 0).await?;
         if !batch.is_empty() || wait_ms == 0 {
             let (bytes, next) = (write(batch), offset_after(batch));
             client.free();
             return Ok((occupy(memory, bytes), next));
         }
-        // Who waits must not keep the memory from others. One message is small.
+        // Who waits must not keep the memory from others, so it asks for only one message.
         drop(memory);
         let batch = requested.ask(client, topic, 1, wait_ms).await?;
-        Ok((write(batch).into(), offset_after(batch)))
+        let (bytes, next) = (write(batch), offset_after(batch));
+        client.free();
+        Ok((occupy(self.0.count(0), bytes), next))
     }
 
     /// The same as an answer.
@@ -100,7 +89,7 @@ impl AnswerMemory {
         topic: &str,
         requested: &MessageSource<'_>,
         limits: (u64, u64),
-    ) -> Result<Json<Messages<'static>>, HttpError> {
+    ) -> Result<Delivery, HttpError> {
         let write = |batch: Batch<'_>| {
             let mut messages = Messages::new(batch, matches!(requested, MessageSource::Failed(..)));
             if matches!(requested, MessageSource::OfGroup(_)) {
@@ -111,8 +100,8 @@ impl AnswerMemory {
             }
             json_line(&messages)
         };
-        let (bytes, _) = self.deliver(client, topic, requested, limits, write).await?;
-        Ok(Json::serialized(bytes))
+        let (bytes, next) = self.deliver(client, topic, requested, limits, write).await?;
+        Ok(Delivery { answer: Json::serialized(bytes), is_empty: next.is_none() })
     }
 
     /// Answers with up to `max` messages of these logs, and the cursor after them. With `failed`, the logs hold dead
@@ -125,7 +114,7 @@ impl AnswerMemory {
         cursor: Cursor,
         max: u64,
     ) -> Result<Json<Messages<'static>>, HttpError> {
-        let memory = self.reserve().await;
+        let memory = self.reserve().await?;
         let mut page = Page::default();
         page.cursor = cursor;
         for log in logs {
@@ -155,16 +144,15 @@ impl AnswerMemory {
     }
 
     /// Memory for one reply of the broker, of any size.
-    pub(super) async fn reserve(&self) -> OwnedSemaphorePermit {
-        self.0.clone().acquire_many_owned(LARGEST_KIB).await.expect("it is never closed")
+    pub(super) async fn reserve(&self) -> Result<Held, HttpError> {
+        self.0.take_or_refuse(LARGEST_BYTES.min(self.0.limit() / AT_ONCE_MIN)).await
     }
 }
 
-/// Keeps as much of the reserved memory as the bytes need, until they are sent.
-fn occupy(mut memory: OwnedSemaphorePermit, bytes: Vec<u8>) -> Bytes {
-    let needed = (bytes.len() >> 10) + 1;
-    drop(memory.split((LARGEST_KIB as usize).saturating_sub(needed)));
-    Bytes::from_owner(Written { bytes, _memory: memory })
+/// Keeps as much memory as the bytes need, until they are sent.
+fn occupy(mut memory: Held, bytes: Vec<u8>) -> Bytes {
+    memory.set(bytes.capacity() as u64);
+    memory.attach_to(bytes)
 }
 
 fn json_line(answer: &impl Serialize) -> Vec<u8> {

@@ -52,11 +52,8 @@ pub(super) async fn list(call: Call) -> Result<Json<Messages<'static>>, HttpErro
     let mut client = call.client().await?;
     if let Some(offset) = offset {
         check_takes_offsets(&mut client, call.topic(), "list it with ?cursor=start, and no offset").await?;
-        return call
-            .gateway
-            .memory
-            .answer(&mut client, call.topic(), &MessageSource::Failed(which, offset), (max.0, 0))
-            .await;
+        let requested = MessageSource::Failed(which, offset);
+        return Ok(call.gateway.memory.answer(&mut client, call.topic(), &requested, (max.0, 0)).await?.answer);
     }
     let cursor = cursor.unwrap_or_default();
     // This lists nothing, but refuses a wrong topic or queue even if there are no dead letters.

@@ -17,13 +17,10 @@ use crate::http::answer::HttpError;
 use crate::http::body::INTEGER_MAX;
 use axum::body::Body;
 use http_body_util::channel::Channel;
-use hyper::StatusCode;
 use hyper::body::Bytes;
 use plimsoll_client::{Batch, Delivered};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::sync::Arc;
-use tokio::sync::Semaphore;
 use utoipa::IntoParams;
 
 /// How many bytes of events are about to be sent to one client. Otherwise a few slow ones would take all the memory for answers.
@@ -34,21 +31,6 @@ const AT_ONCE_MAX: u64 = 1000;
 /// After so long without a message a comment is sent, so that nobody on the way takes the connection for dead.
 const QUIET_MS: u64 = 15_000;
 const NO_MESSAGE: &[u8] = b": no message yet\n\n";
-
-/// Places for clients that follow a topic.
-#[derive(Clone)]
-pub(crate) struct Followers {
-    places: Arc<Semaphore>,
-    count: usize,
-}
-
-impl Followers {
-    /// Half of all connections stay free for short requests.
-    pub(crate) fn new(connections_max: usize) -> Followers {
-        let count = connections_max.div_ceil(2);
-        Followers { places: Arc::new(Semaphore::new(count)), count }
-    }
-}
 
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -98,15 +80,13 @@ impl Next {
     "Last-Event-ID" = Option<Next>, Header, nullable = false,
     description = "The id of the last event that was received. Browsers send it by themselves"
 )))]
-pub(super) async fn follow(call: Call) -> Result<Events, HttpError> {
+pub(super) async fn follow(mut call: Call) -> Result<Events, HttpError> {
     let Place { offset, cursor } = call.query_from(&[])?;
     let resumed = call.last_event.as_deref().map(Next::after).transpose()?;
     let requested = resumed.or(cursor.map(Next::Cursor)).or(offset.map(|offset| Next::Offset(offset.0)));
-    let Followers { places, count } = call.gateway.followers.clone();
-    let Ok(place) = places.try_acquire_owned() else {
-        let message = format!("{count} clients follow a topic already; try again later");
-        return Err(HttpError::new(StatusCode::SERVICE_UNAVAILABLE, &message));
-    };
+    let followers = &call.gateway.capacity.followers;
+    let place = followers.try_take(1).ok_or_else(|| followers.refusal())?;
+    call.make_room();
     let (start, next) = match requested {
         Some(next) => (None, next),
         None => {

@@ -1,6 +1,7 @@
 //! One job: what has become of it, failing it for good, and letting it run now.
 
 use super::call::Call;
+use super::consume::error_of_delay;
 use super::fields::{Consumer, Max, Offset, present};
 use super::offsets::one_message;
 use super::openapi::Json;
@@ -237,6 +238,34 @@ pub(super) async fn reject(call: Call) -> Result<Json<Rejected>, HttpError> {
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+struct Release {
+    #[serde(default)]
+    consumer: Consumer,
+    /// The message
+    position: Position,
+    /// How long nobody gets it
+    #[serde(default)]
+    #[schema(default = 0, maximum = 2592000000u64)]
+    delay_ms: u64,
+}
+
+#[derive(Serialize, ToSchema)]
+pub(super) struct Released {
+    /// That of the request
+    released: Position,
+}
+
+/// Give back a reserved message that was not begun. This delivery does not count
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/release", request_body = Release)]
+pub(super) async fn release(call: Call) -> Result<Json<Released>, HttpError> {
+    let Object(Release { consumer, position, delay_ms }) = call.body()?;
+    let mut client = call.consumer(&consumer).await?;
+    client.release(call.topic(), call.group(), position.0, delay_ms).await.map_err(|error| error_of_delay(&error))?;
+    Ok(Json::new(&Released { released: position }))
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
 struct Promote {
     /// The message
     #[serde(default, deserialize_with = "present")]
@@ -254,8 +283,9 @@ struct Promote {
 
 #[derive(Serialize, ToSchema)]
 pub(super) struct Promoted {
-    /// Its offset. If it did not wait for a time, the status is 409
-    promoted: u64,
+    /// How many jobs run earlier now. If none has waited for a time, the status is 409
+    promoted: usize,
+    positions: Vec<Position>,
 }
 
 /// Let a message run now that is scheduled, or waits for a retry
@@ -266,13 +296,16 @@ pub(super) async fn promote(call: Call) -> Result<Json<Promoted>, HttpError> {
         Some(id) => with_id(&call, &id, position.is_some() || offset.is_some()).await?,
         None => vec![one_message(&call, call.topic(), offset, position, "").await?],
     };
-    let (mut client, mut first) = (call.client().await?, None);
+    let (mut client, mut positions) = (call.client().await?, Vec::new());
     // The id of a batch stands for all its jobs.
     for job in jobs {
-        let has_waited = client.promote(call.topic(), call.group(), job).await?;
-        first = first.or(has_waited.then_some(job.offset));
+        if client.promote(call.topic(), call.group(), job).await? {
+            positions.push(Position(job));
+        }
     }
-    let message = "nothing was changed: the job does not wait for a time; GET the topic's job tells its state";
-    let promoted = first.ok_or_else(|| HttpError::new(StatusCode::CONFLICT, message))?;
-    Ok(Json::new(&Promoted { promoted }))
+    if positions.is_empty() {
+        let message = "nothing was changed: the job does not wait for a time; GET the topic's job tells its state";
+        return Err(HttpError::new(StatusCode::CONFLICT, message));
+    }
+    Ok(Json::new(&Promoted { promoted: positions.len(), positions }))
 }

@@ -31,14 +31,15 @@ mod schedules;
 mod settings;
 mod topics;
 mod transaction;
+mod waiting;
 
 pub(super) use actions::{Actions, Settlement};
 pub(super) use call::not_found;
 pub(super) use deliver::AnswerMemory;
-pub(super) use follow::Followers;
 pub(super) use pool::Pool;
 pub(super) use pool::PooledConnection;
 pub(super) use schedules::SetSchedule;
+pub(super) use waiting::Lines;
 
 use super::Gateway;
 use super::answer::{CompleteRequest, HttpError, Problem};
@@ -90,6 +91,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(jobs::show))
         .routes(routes!(jobs::done))
         .routes(routes!(jobs::reject))
+        .routes(routes!(jobs::release))
         .routes(routes!(jobs::promote))
         .routes(routes!(failed::list))
         .routes(routes!(failed::retry))
@@ -119,7 +121,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         cursor::Cursor, follow::Next, position::Position, read::Found, groups::AlteredGroup, groups::Groups,
         queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
         scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
-        jobs::DoneJobs, jobs::JobSteps, jobs::Promoted, jobs::Rejected,
+        jobs::DoneJobs, jobs::JobSteps, jobs::Promoted, jobs::Rejected, jobs::Released,
         schedules::ScheduleRun, schedules::Schedules,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
         kafka_transactions::AbortedKafkaTransaction, kafka_transactions::KafkaTransactions,

@@ -34,14 +34,13 @@ pub(crate) struct PooledConnection {
 }
 
 impl Pool {
-    /// The share of descriptors for HTTP has room for one in eight.
-    pub(crate) fn new(connections_max: usize) -> Pool {
-        Pool { kept: Arc::default(), kept_max: connections_max / 8 }
+    pub(crate) fn new(kept_max: usize) -> Pool {
+        Pool { kept: Arc::default(), kept_max }
     }
 
     /// It keeps a connection from one step of the request to the next.
     pub(crate) fn of_one_request() -> Pool {
-        Pool { kept: Arc::default(), kept_max: 1 }
+        Pool::new(1)
     }
 
     pub(super) async fn lend(
@@ -79,6 +78,7 @@ impl Pool {
 impl Drop for PooledConnection {
     fn drop(&mut self) {
         if let Some(mut kept) = self.kept.take().filter(|kept| kept.made.elapsed() < KEPT_FOR) {
+            kept.client.free();
             let mut all = self.pool.kept.lock().unwrap_or_else(PoisonError::into_inner);
             if all.len() < self.pool.kept_max && kept.client.is_ready() {
                 all.push(kept);

@@ -77,10 +77,10 @@ struct ToPublish {
     level: Level,
     #[serde(default, rename = "strict")]
     _strict: Strict,
-    /// `<producer>:<sequence>`. The topic stores a publish with the same id only once
+    /// A text such as `order-17`, or two numbers, `<producer>:<sequence>`. The topic stores a publish with the same id only once
     #[serde(default, deserialize_with = "id")]
-    #[schema(value_type = String, pattern = "^[0-9]{1,19}:[0-9]{1,9}$")]
-    id: Option<(u64, u32)>,
+    #[schema(value_type = String, min_length = 1)]
+    id: Option<String>,
     #[serde(default)]
     priority: Priority,
     #[schema(value_type = Vec<Message>, min_items = 1, required = false)]
@@ -178,14 +178,12 @@ pub(super) struct Published {
     count: Option<usize>,
 }
 
-/// A JSON number can't hold every number of a producer, so an id is text.
-pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u64, u32)>, D::Error> {
-    let text = String::deserialize(deserializer)?;
-    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
-    let parts = text.split_once(':').filter(|(producer, sequence)| is_number(producer) && is_number(sequence));
-    let id = parts.and_then(|(producer, sequence)| Some((producer.parse().ok()?, sequence.parse().ok()?)));
-    let advice = "send a text as the header Idempotency-Key";
-    id.map(Some).ok_or_else(|| de::Error::custom(format!("an id is <producer>:<sequence>, not {text:?}; {advice}")))
+/// A JSON number can't hold every number of a producer, so an id is always a string.
+pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    match String::deserialize(deserializer)? {
+        text if text.is_empty() => Err(de::Error::custom("must not be empty; leave it out to publish without an id")),
+        text => Ok(Some(text)),
+    }
 }
 
 /// Publish a message, or several of which all are stored or none
@@ -197,30 +195,43 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u
 )]
 pub(super) async fn publish(call: Call) -> Result<Json<Published>, HttpError> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "key", "delay_ms", "at_ms"])?;
-    let Object::<ToPublish>(request) = body::parse(&call.request.body)?;
-    let ToPublish { level, id, priority, .. } = request;
-    let is_batch = request.messages.is_some();
-    let messages = request.into_messages()?;
-    let path = |index| if is_batch { format!("messages[{index}].") } else { String::new() };
-    let nulls = Vec::from_iter(messages.iter().map(|message| message.nulls.for_client()));
-    let mut jobs = Vec::new();
-    for (index, message) in messages.iter().enumerate() {
-        jobs.push(Publication { nulls: &nulls[index], priority: priority.0, ..message.job(|| path(index))? });
-    }
-    let (id, mut encoded) = (call.id(id), Vec::new());
-    match jobs[..] {
-        [one] if !is_batch => encode_publish(&mut encoded, call.topic(), level.0, &Publication { id, ..one }),
-        _ => encode_batch(&mut encoded, call.topic(), level.0, id, &jobs),
-    }?;
-    let receipt = call.actions().publish(level.0, encoded, |error| http_error(error, is_batch)).await?;
+    let EncodedPublish { level, count, request } = encode(&call)?;
+    let receipt = call.actions().publish(level.0, request, |error| http_error(error, count.is_some())).await?;
     Ok(Json::new(&Published {
         offset: receipt.position.offset,
         partition: receipt.position.partition,
         position: Position(receipt.position),
         level: Level(receipt.level),
         duplicate: receipt.duplicate,
-        count: is_batch.then_some(messages.len()),
+        count,
     }))
+}
+
+struct EncodedPublish {
+    level: Level,
+    /// The number of messages, if they came as a list.
+    count: Option<usize>,
+    request: Vec<u8>,
+}
+
+/// Parsed messages can take twenty times their text. This never waits, so only one request has them at a time (P13).
+fn encode(call: &Call) -> Result<EncodedPublish, HttpError> {
+    let Object::<ToPublish>(mut request) = body::parse_with_messages(&call.request.body)?;
+    let (level, id, priority) = (request.level, request.id.take(), request.priority);
+    let is_batch = request.messages.is_some();
+    let messages = request.into_messages()?;
+    let path = |index| if is_batch { format!("messages[{index}].") } else { String::new() };
+    let nulls = Vec::from_iter(messages.iter().map(|message| message.nulls.for_client()));
+    let mut jobs = Vec::with_capacity(messages.len());
+    for (index, message) in messages.iter().enumerate() {
+        jobs.push(Publication { nulls: &nulls[index], priority: priority.0, ..message.job(|| path(index))? });
+    }
+    let (id, mut request) = (call.id(id.as_deref()), Vec::new());
+    match jobs[..] {
+        [one] if !is_batch => encode_publish(&mut request, call.topic(), level.0, &Publication { id, ..one }),
+        _ => encode_batch(&mut request, call.topic(), level.0, id, &jobs),
+    }?;
+    Ok(EncodedPublish { level, count: is_batch.then_some(messages.len()), request })
 }
 
 /// Finds the field that the broker has refused.

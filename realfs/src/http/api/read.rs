@@ -2,12 +2,13 @@
 
 use super::call::Call;
 use super::cursor::{Cursor, LogCursor, LogId};
-use super::deliver::{AnswerMemory, MessageSource};
+use super::deliver::{AnswerMemory, Delivery, MessageSource};
 use super::fields::{Max, Offset, TimeMs, WaitMs};
 use super::form::Messages;
 use super::offsets::check_takes_offsets;
 use super::openapi::Json;
 use super::position::Position;
+use super::waiting::Wait;
 use crate::http::answer::HttpError;
 use hyper::StatusCode;
 use plimsoll_client::{AsyncClient, Code, Error, Partition};
@@ -43,11 +44,22 @@ struct Read {
 
 /// Read messages from an offset, a position or a cursor on
 #[utoipa::path(get, path = "/v1/topics/{topic}/messages", params(Read))]
-pub(super) async fn read(call: Call) -> Result<Json<Messages<'static>>, HttpError> {
-    let Read { offset, position, cursor, max, wait_ms } = call.query_from(&[])?;
-    let (memory, topic, limits) = (&call.gateway.memory, call.topic(), (max.0, wait_ms.0));
-    let mut client = call.client().await?;
-    if let Some(Position(position)) = position {
+pub(super) async fn read(mut call: Call) -> Result<Json<Messages<'static>>, HttpError> {
+    let request: Read = call.query_from(&[])?;
+    let mut wait = Wait::begin(&mut call, request.wait_ms.0);
+    loop {
+        let mut client = call.client().await?;
+        let delivery = read_once(&call, &mut client, &request, wait.ms()).await?;
+        if !delivery.is_empty || !wait.next_turn(&mut call, client).await? {
+            return Ok(delivery.answer);
+        }
+    }
+}
+
+async fn read_once(call: &Call, client: &mut AsyncClient, request: &Read, wait_ms: u64) -> Result<Delivery, HttpError> {
+    let Read { offset, position, cursor, max, .. } = request;
+    let (memory, topic, limits) = (&call.gateway.memory, call.topic(), (max.0, wait_ms));
+    if let Some(Position(position)) = *position {
         let logs = client.partitions(topic).await?;
         let is_meant = |log: &&Partition| log.position(position.offset) == position;
         let has_index = |log: &&Partition| log.index == position.partition;
@@ -55,15 +67,15 @@ pub(super) async fn read(call: Call) -> Result<Json<Messages<'static>>, HttpErro
             let message = format!("{topic} has no partition {}; GET the topic to list them", position.partition);
             return Err(HttpError::new(StatusCode::NOT_FOUND, &message));
         };
-        return memory.answer(&mut client, &log.name, &MessageSource::From(position.offset), limits).await;
+        return memory.answer(client, &log.name, &MessageSource::From(position.offset), limits).await;
     }
-    if let Some(offset) = offset {
-        check_takes_offsets(&mut client, topic, "read it with ?cursor=start or a position, and no offset").await?;
-        return memory.answer(&mut client, topic, &MessageSource::From(offset), limits).await;
+    if let Some(offset) = *offset {
+        check_takes_offsets(client, topic, "read it with ?cursor=start or a position, and no offset").await?;
+        return memory.answer(client, topic, &MessageSource::From(offset), limits).await;
     }
-    let cursor = cursor.unwrap_or_default();
-    let logs = ready_logs(memory, &mut client, topic, &cursor, wait_ms.0).await?;
-    memory.page(&mut client, &logs, None, cursor, max.0).await
+    let cursor = cursor.clone().unwrap_or_default();
+    let logs = ready_logs(memory, client, topic, &cursor, wait_ms).await?;
+    Ok(Delivery { answer: memory.page(client, &logs, None, cursor, max.0).await?, is_empty: logs.is_empty() })
 }
 
 /// Logs that have a message or a gap at the cursor, in the order of their turns. Waits if there is none.
@@ -79,7 +91,10 @@ pub(super) async fn ready_logs(
     loop {
         let left_ms = wait_ms.saturating_sub(began.elapsed().as_millis() as u64);
         let logs = cursor.turns(topic, client.partitions(topic).await?)?;
-        let waited = match probe(memory, client, &logs).await {
+        let reply_memory = memory.reserve().await?;
+        let probed = probe(client, &logs).await;
+        drop(reply_memory);
+        let waited = match probed {
             Ok(ready) if !ready.is_empty() || left_ms == 0 => return Ok(ready),
             Ok(_) => wait_for_any(client, &logs, left_ms.min(RELIST_MS)).await,
             Err(error) => Err(error),
@@ -93,8 +108,7 @@ pub(super) async fn ready_logs(
 }
 
 /// The first logs that have something to read.
-async fn probe(memory: &AnswerMemory, client: &mut AsyncClient, logs: &[LogCursor]) -> Result<Vec<LogCursor>, Error> {
-    let _memory = memory.reserve().await;
+async fn probe(client: &mut AsyncClient, logs: &[LogCursor]) -> Result<Vec<LogCursor>, Error> {
     for chunk in logs.chunks(LOGS_PER_READ) {
         // The logs share the maximum, so this gives each at least one message.
         let batch = client.read_logs(&starts(chunk), chunk.len() as u64, 0, false).await?;
@@ -114,6 +128,7 @@ async fn probe(memory: &AnswerMemory, client: &mut AsyncClient, logs: &[LogCurso
 async fn wait_for_any(client: &mut AsyncClient, logs: &[LogCursor], wait_ms: u64) -> Result<(), Error> {
     if let Some(recent) = logs.rchunks(LOGS_PER_READ).next() {
         client.read_logs(&starts(recent), 1, wait_ms, false).await?;
+        client.free();
     } else {
         tokio::time::sleep(Duration::from_millis(wait_ms)).await;
     }

@@ -137,7 +137,7 @@ pub(super) async fn show(call: Call) -> Result<Json<ShownSchedule<'static>>, Htt
 )]
 pub(super) async fn set(call: Call) -> Result<Json<ShownSchedule<'static>>, HttpError> {
     call.refuse_in_query(&["cron", "zone", "overlap", "priority", "key"])?;
-    let Object(requested) = body::parse(&call.request.body)?;
+    let Object(requested) = body::parse_with_messages(&call.request.body)?;
     let schedule = call.actions().set_schedule(call.topic(), &call.names[1], &requested).await?;
     Ok(answer(&ShownSchedule::changed(&schedule)))
 }

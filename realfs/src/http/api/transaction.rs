@@ -11,12 +11,15 @@ use super::publish::{IdempotencyKey, id, job};
 use crate::http::answer::HttpError;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
+use hyper::StatusCode;
 use plimsoll_client::wire::Id;
 use plimsoll_client::{self as client, Error};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use utoipa::{PartialSchema, ToSchema};
+
+const PARTS_MAX: usize = 1000;
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -28,10 +31,10 @@ struct Transaction {
     level: Level,
     #[serde(default, rename = "strict")]
     _strict: Strict,
-    /// `<producer>:<sequence>`. A transaction with the same id is carried out only once. The topic of its first publish remembers the id
+    /// A text such as `order-17`, or two numbers, `<producer>:<sequence>`. A transaction with the same id is carried out only once. The topic of its first publish remembers the id
     #[serde(default, deserialize_with = "id")]
-    #[schema(value_type = String, pattern = "^[0-9]{1,19}:[0-9]{1,9}$")]
-    id: Option<(u64, u32)>,
+    #[schema(value_type = String, min_length = 1)]
+    id: Option<String>,
     #[schema(min_items = 1, max_items = 1000)]
     parts: Vec<Part>,
 }
@@ -185,8 +188,13 @@ impl Part {
 #[utoipa::path(post, path = "/v1/transactions", params(IdempotencyKey), request_body = ToCommit)]
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, HttpError> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "delay_ms", "at_ms"])?;
-    let Object(Transaction { consumer, level, id, parts, .. }) = body::parse(&call.request.body)?;
-    let mut transaction = match call.id(id) {
+    let Object(Transaction { consumer, level, id, parts, .. }) = body::parse_with_messages(&call.request.body)?;
+    // The broker would refuse them too, but until then they would take many times the memory of their text.
+    if parts.len() > PARTS_MAX {
+        let message = format!("a transaction has at most {PARTS_MAX} parts; nothing of it was done");
+        return Err(HttpError::new(StatusCode::PAYLOAD_TOO_LARGE, &message));
+    }
+    let mut transaction = match call.id(id.as_deref()) {
         Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),
         // Some clients send the header with every request. Without a publish no topic remembers it, and a repetition is refused anyway.
         Some(Id::Text(text)) if parts.iter().any(|part| matches!(part, Part::Publish(_))) => {
