@@ -37,18 +37,16 @@ pub fn every_route() -> Vec<String> {
 pub fn heavy_bodies() -> Vec<String> {
     let part = r#"{"publish":{"topic":"a","value":0}}"#;
     vec![
-        many_messages(),
+        filled(r#"{"messages":["#, r#"{"value":0}"#, "]}"),
+        // As many as are parsed.
+        format!(r#"{{"messages":[{}{{"value":0}}]}}"#, r#"{"value":0},"#.repeat(43_000)),
+        format!(r#"{{"value":0,"headers":{{{}"a":0}}}}"#, r#""a":0,"#.repeat(131_000)),
         filled(r#"{"parts":["#, part, "]}"),
         filled(r#"{"offsets":["#, "0", "]}"),
         filled(r#"{"settings":["#, r#"{"":0}"#, "]}"),
         filled(r#"{"value":{"base64":["#, "[0]", "]}}"),
         filled(r#"{"value":0,"headers":{"#, r#""a":0"#, "}}"),
     ]
-}
-
-/// More than a batch may have.
-pub fn many_messages() -> String {
-    filled(r#"{"messages":["#, r#"{"value":0}"#, "]}")
 }
 
 /// As large as a message may be.

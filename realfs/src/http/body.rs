@@ -1,7 +1,7 @@
 //! Reads the JSON of a request. An error names the field that is wrong.
 
 use super::answer::HttpError;
-use super::json_size;
+use super::json_size::{self, Content};
 use crate::text;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{self, DeserializeOwned, MapAccess, Visitor};
@@ -16,13 +16,17 @@ const NOT_AN_INTEGER: &str = "must be a whole number, at most 2^53 - 1";
 
 /// Reads a body that has no messages.
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, HttpError> {
-    json_size::check(&text::decode(body).map_err(not_understood)?)?;
-    parse_with_messages(body)
+    parse_as(body, Content::Any)
 }
 
-/// Reads a body in which only messages may be any JSON. They stay text, so their shape takes no memory.
+/// Reads a body in which only the values and keys of messages may be any JSON.
 pub(super) fn parse_with_messages<T: DeserializeOwned>(body: &[u8]) -> Result<T, HttpError> {
+    parse_as(body, Content::Messages)
+}
+
+fn parse_as<T: DeserializeOwned>(body: &[u8], content: Content) -> Result<T, HttpError> {
     let body = text::decode(body).map_err(not_understood)?;
+    json_size::check(&body, content)?;
     let mut deserializer = serde_json::Deserializer::from_str(&body);
     let parsed = serde_path_to_error::deserialize(&mut deserializer).map_err(|error| {
         match body.trim_ascii_start().starts_with('{') {

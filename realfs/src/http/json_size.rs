@@ -2,38 +2,70 @@
 
 use super::answer::HttpError;
 use hyper::StatusCode;
+use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use std::cell::Cell;
 use std::fmt;
 
 const VALUES_MAX: usize = 1 << 17;
-/// A list or an object takes as much memory as so many numbers.
-const VALUES_OF_CONTAINER: usize = 16;
 
-/// Errors of syntax are left to the parser that knows the fields.
-pub(super) fn check(json: &str) -> Result<(), HttpError> {
-    let values = Cell::new(0);
-    let is_short = json.len() * VALUES_OF_CONTAINER <= VALUES_MAX;
-    if is_short
-        || Counter(&values).deserialize(&mut serde_json::Deserializer::from_str(json)).is_ok()
-        || values.get() <= VALUES_MAX
-    {
+/// How a body is kept in memory.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Content {
+    /// As a tree of any JSON.
+    Any,
+    /// As structs, in which each `value` and `key` stays text.
+    Messages,
+}
+
+impl Content {
+    /// A list or an object takes as much memory as so many other values.
+    fn values_of_container(self) -> usize {
+        match self {
+            Content::Any => 16,
+            Content::Messages => 2,
+        }
+    }
+}
+
+pub(super) fn check(json: &str, content: Content) -> Result<(), HttpError> {
+    let container = content.values_of_container();
+    // A container takes at least two bytes.
+    if json.len() / 2 * container <= VALUES_MAX {
         return Ok(());
     }
-    let message = format!(
-        "the body has more than {VALUES_MAX} values, where a list or an object counts as {VALUES_OF_CONTAINER}; send less in each request"
-    );
-    Err(HttpError::new(StatusCode::PAYLOAD_TOO_LARGE, &message))
+    let values = Cell::new(0);
+    match (Counter { values: &values, content }).deserialize(&mut serde_json::Deserializer::from_str(json)) {
+        Ok(()) => Ok(()),
+        Err(error) if values.get() <= VALUES_MAX => Err(HttpError::invalid("", &error.to_string())),
+        Err(_) => {
+            let limit = format!("{VALUES_MAX} JSON values, where a list or an object counts as {container}");
+            let message = format!("the body has more than {limit}; send less in each request");
+            Err(HttpError::new(StatusCode::PAYLOAD_TOO_LARGE, &message))
+        }
+    }
 }
 
 #[derive(Clone, Copy)]
-struct Counter<'a>(&'a Cell<usize>);
+struct Counter<'a> {
+    values: &'a Cell<usize>,
+    content: Content,
+}
 
 impl Counter<'_> {
     fn add<E: Error>(self, values: usize) -> Result<(), E> {
-        self.0.update(|count| count + values);
-        if self.0.get() > VALUES_MAX { Err(E::custom("too many values")) } else { Ok(()) }
+        self.values.update(|count| count + values);
+        if self.values.get() > VALUES_MAX { Err(E::custom("too many values")) } else { Ok(()) }
     }
+}
+
+#[derive(Deserialize)]
+#[serde(field_identifier, rename_all = "lowercase")]
+enum Field {
+    #[serde(rename = "value", alias = "key")]
+    Payload,
+    #[serde(other)]
+    Other,
 }
 
 impl<'de> DeserializeSeed<'de> for Counter<'_> {
@@ -77,14 +109,19 @@ impl<'de> Visitor<'de> for Counter<'_> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
         while list.next_element_seed(self)?.is_some() {}
-        self.add(VALUES_OF_CONTAINER)
+        self.add(self.content.values_of_container())
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<(), A::Error> {
-        while object.next_key::<IgnoredAny>()?.is_some() {
-            object.next_value_seed(self)?;
+        while let Some(field) = object.next_key()? {
+            if let (Field::Payload, Content::Messages) = (field, self.content) {
+                object.next_value::<IgnoredAny>()?;
+                self.add(1)?;
+            } else {
+                object.next_value_seed(self)?;
+            }
         }
-        self.add(VALUES_OF_CONTAINER)
+        self.add(self.content.values_of_container())
     }
 }
 
@@ -92,14 +129,30 @@ impl<'de> Visitor<'de> for Counter<'_> {
 mod tests {
     use super::*;
 
+    fn list(item: &str, count: usize) -> String {
+        format!("[{}]", vec![item; count].join(","))
+    }
+
     #[test]
-    fn p13_many_values_are_refused_and_a_long_text_is_not() {
-        let list = |item: &str, count: usize| format!("[{}]", vec![item; count].join(","));
-        for (item, count_max) in
-            [("0", 131_056), ("-1.5", 131_056), ("null", 131_056), ("[]", 8191), (r#"{"":"a"}"#, 7709)]
-        {
-            assert!(check(&list(item, count_max)).is_ok() && check(&list(item, count_max + 1)).is_err(), "{item}");
+    fn p13_many_values_are_refused() {
+        for (content, item, count_max) in [
+            (Content::Any, "0", 131_056),
+            (Content::Any, "-1.5", 131_056),
+            (Content::Any, "null", 131_056),
+            (Content::Any, "[]", 8191),
+            (Content::Any, r#"{"value":"a"}"#, 7709),
+            (Content::Messages, r#"{"value":"a"}"#, 43_690),
+        ] {
+            assert!(check(&list(item, count_max), content).is_ok(), "{item}");
+            assert!(check(&list(item, count_max + 1), content).is_err(), "{item}");
         }
-        assert!(check(&format!("{:?}", list("[]", 100_000))).is_ok());
+    }
+
+    #[test]
+    fn a_text_and_a_message_are_one_value_each() {
+        let many = list("[]", 100_000);
+        assert!(check(&format!("{many:?}"), Content::Any).is_ok());
+        let message = format!(r#"{{"key": {many}, "value": {many}}}"#);
+        assert!(check(&message, Content::Messages).is_ok() && check(&message, Content::Any).is_err());
     }
 }

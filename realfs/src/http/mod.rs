@@ -133,19 +133,20 @@ pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Conn
     let access = Access::new(connector);
     let history = History::start(access.clone(), data.clone())?;
     let measures = Measures::new(access.clone(), data);
+    let pool = api::Pool::new(capacity.idle_connections);
     let gateway = Gateway {
         access,
         measures,
         history,
         log,
-        pool: api::Pool::new(capacity.idle_connections),
+        pool: pool.clone(),
         capacity: capacity.clone(),
         memory: api::AnswerMemory(capacity.answers.clone()),
         lines: api::Lines::default(),
         turns: routes::Turns::default(),
     };
     let site = Site { router: routes::router(gateway), allowed, capacity, log: Some(log), tls };
-    server::start(listener, site, std::future::pending::<()>()).map(drop)
+    server::start(listener, site, pool.close_surplus()).map(drop)
 }
 
 /// Answers for a standby until it is dropped. The listener stays open, so that no request is refused before the broker has it.

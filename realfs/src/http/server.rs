@@ -44,6 +44,8 @@ const SPARE_GRACE: Duration = Duration::from_secs(1);
 const STALL_MS: u32 = 30_000;
 /// How long nobody is accepted after the process has run out of descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(200);
+/// A thread that answers the page ends when it has had no request for so long.
+const IDLE_THREAD_TIME: Duration = Duration::from_secs(3);
 /// The first byte that a TLS client sends.
 const TLS_HANDSHAKE: u8 = 0x16;
 
@@ -69,14 +71,15 @@ pub(super) struct Site {
     pub(super) tls: Option<watch::Receiver<ServerTls>>,
 }
 
-/// Serves in a thread of its own, until `end`. Then all its connections are closed.
+/// Serves in a thread of its own, until `end`, which runs there too, is ready. Then all its connections are closed.
 pub(super) fn start(
     listener: std::net::TcpListener,
     site: Site,
     end: impl Future + Send + 'static,
 ) -> io::Result<std::thread::JoinHandle<()>> {
     listener.set_nonblocking(true)?;
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().thread_keep_alive(IDLE_THREAD_TIME).build()?;
     let serve = move || {
         runtime.block_on(async {
             if let Ok(listener) = tokio::net::TcpListener::from_std(listener) {
