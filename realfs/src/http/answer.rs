@@ -42,11 +42,11 @@ impl CompleteRequest {
 pub(super) struct Answer {
     /// Its content type.
     pub(super) kind: &'static str,
-    pub(super) body: Body,
+    pub(super) body: Bytes,
 }
 
 impl Answer {
-    pub(super) fn new(kind: &'static str, body: impl Into<Body>) -> Answer {
+    pub(super) fn new(kind: &'static str, body: impl Into<Bytes>) -> Answer {
         Answer { kind, body: body.into() }
     }
 
@@ -55,13 +55,18 @@ impl Answer {
     }
 
     pub(super) fn json(value: &impl Serialize) -> Answer {
-        Answer::new(JSON, format!("{}\n", json!(value)))
+        Answer::of_value(&json!(value))
+    }
+
+    /// As [`Answer::json`], without a copy of the tree.
+    pub(super) fn of_value(value: &Value) -> Answer {
+        Answer::new(JSON, format!("{value}\n"))
     }
 }
 
 impl IntoResponse for Answer {
     fn into_response(self) -> Response {
-        let mut response = Response::new(self.body);
+        let mut response = Response::new(Body::from(self.body));
         response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(self.kind));
         response
     }

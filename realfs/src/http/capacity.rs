@@ -4,6 +4,7 @@
 
 use super::answer::HttpError;
 use crate::server::{GatewayMemory, HttpDescriptors, LogFormat};
+use bytes::Bytes;
 use hyper::StatusCode;
 use plimsoll_client::Code;
 use plimsoll_core::effect::{FieldValue, Report};
@@ -37,6 +38,8 @@ pub(super) struct Capacity {
     pub(super) shared_waits: Arc<Share>,
     pub(super) followers: Arc<Share>,
     pub(super) answers: Arc<Share>,
+    /// Answers too. They have their own share, so that slow readers of messages don't blind the monitoring.
+    pub(super) metrics: Arc<Share>,
     /// How many connections to the broker are kept between requests.
     pub(super) idle_connections: usize,
 }
@@ -59,7 +62,8 @@ impl Capacity {
             direct_waits: places("requests that wait for messages", fifth.div_ceil(4) * 3),
             shared_waits: places("requests that wait for messages", fifth),
             followers: places("clients that follow a topic", fifth),
-            answers: of_memory("answers with messages", 16, ANSWER_BYTES_MIN, u64::MAX),
+            answers: of_memory("answers", 16, ANSWER_BYTES_MIN, u64::MAX),
+            metrics: of_memory("unread answers of /metrics", u64::MAX, ANSWER_BYTES_MIN, u64::MAX),
             idle_connections: fifth,
         }
     }
@@ -108,6 +112,11 @@ impl Share {
     fn fits(&self, amount: u64) -> bool {
         let used = self.used.load(Ordering::Acquire);
         used == 0 || used + amount <= self.limit()
+    }
+
+    /// For whoever learns the size of its part only when that is in use.
+    pub(super) fn check_room(&self) -> Result<(), HttpError> {
+        if self.fits(0) { Ok(()) } else { Err(self.refusal()) }
     }
 
     /// Counts what is in use already, whether it fits or not.
@@ -195,8 +204,8 @@ impl Held {
     }
 
     /// Keeps the part until nobody has these bytes any more.
-    pub(super) fn attach_to(self, bytes: Vec<u8>) -> bytes::Bytes {
-        bytes::Bytes::from_owner(CountedBytes { bytes, _memory: self })
+    pub(super) fn attach_to(self, bytes: impl Into<Bytes>) -> Bytes {
+        Bytes::from_owner(CountedBytes { bytes: bytes.into(), _memory: self })
     }
 }
 
@@ -207,7 +216,7 @@ impl Drop for Held {
 }
 
 struct CountedBytes {
-    bytes: Vec<u8>,
+    bytes: Bytes,
     _memory: Held,
 }
 

@@ -12,6 +12,7 @@
 //! | `guard.rs` | keeps scripts of other web sites out |
 //! | `allowed.rs`, `cors.rs` | the hosts and origins that are let in |
 //! | `routes.rs` | the router of a broker, and the routes of the page and of monitoring |
+//! | `lanes.rs` | the threads and turns of those routes |
 //! | `answer.rs` | requests and answers as data |
 //! | `body.rs`, `json_size.rs` | read the JSON of a request |
 //! | `caller.rs` | who has sent a request |
@@ -46,6 +47,7 @@ mod jobs;
 mod json_size;
 mod kafka_groups;
 mod kafka_transactions;
+mod lanes;
 mod measures;
 mod messages;
 mod operations;
@@ -91,7 +93,7 @@ struct Gateway {
     capacity: Arc<Capacity>,
     memory: api::AnswerMemory,
     lines: api::Lines,
-    turns: routes::Turns,
+    lanes: lanes::Lanes,
 }
 
 /// What the process says about its HTTP server.
@@ -143,7 +145,7 @@ pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Conn
         capacity: capacity.clone(),
         memory: api::AnswerMemory(capacity.answers.clone()),
         lines: api::Lines::default(),
-        turns: routes::Turns::default(),
+        lanes: lanes::Lanes::start(capacity.clone())?,
     };
     let site = Site { router: routes::router(gateway), allowed, capacity, log: Some(log), tls };
     server::start(listener, site, pool.close_surplus()).map(drop)

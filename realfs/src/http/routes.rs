@@ -2,6 +2,7 @@
 
 use super::answer::{Answer, CompleteRequest, Done, HttpError, TEXT};
 use super::api::Settlement;
+use super::lanes::Lane;
 use super::measures::{Detail, Measurement};
 use super::page_call::PageCall;
 use super::{
@@ -19,7 +20,6 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::Arc;
-use tokio::sync::Semaphore;
 
 const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
 /// The modules of the page.
@@ -52,36 +52,20 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/workers.js", include_str!("page/workers.js")),
 ];
 
-/// How many requests are answered at the same time. Each needs a connection to the broker. Probes have their own turns,
-/// so that no slow request holds them up.
-pub(super) struct Turns {
-    page_in_threads: Arc<Semaphore>,
-    page_in_tasks: Arc<Semaphore>,
-    readiness: Arc<Semaphore>,
-    metrics: Arc<Semaphore>,
-}
-
-impl Default for Turns {
-    fn default() -> Turns {
-        let turns = |count| Arc::new(Semaphore::new(count));
-        Turns { page_in_threads: turns(8), page_in_tasks: turns(8), readiness: turns(2), metrics: turns(2) }
-    }
-}
-
 pub(super) fn router(gateway: Gateway) -> Router {
     let script = |router: Router<_>, (path, text): (&str, &'static str)| router.route(path, fixed(JAVASCRIPT, text));
     SCRIPTS
         .iter()
         .copied()
         .fold(api::router(), script)
-        .route("/", shows(page))
+        .route("/", blocking(MethodFilter::GET, Lane::Page, page))
         .route("/page.css", fixed("text/css; charset=utf-8", include_str!("page/page.css")))
         .route("/icon.svg", fixed("image/svg+xml", include_str!("page/icon.svg")))
         .route("/healthz", fixed(TEXT, "OK\n"))
-        .route("/readyz", blocking(MethodFilter::GET, |turns| &turns.readiness, ready))
-        .route("/metrics", blocking(MethodFilter::GET, |turns| &turns.metrics, metrics))
-        .route("/status.json", shows(status_json))
-        .route("/console.json", shows(console_json))
+        .route("/readyz", blocking(MethodFilter::GET, Lane::Readiness, ready))
+        .route("/metrics", blocking(MethodFilter::GET, Lane::Metrics, metrics))
+        .route("/status.json", blocking(MethodFilter::GET, Lane::Status, status_json))
+        .route("/console.json", blocking(MethodFilter::GET, Lane::Status, console_json))
         .route("/api/browse", answers(browse::list))
         .route("/api/messages", answers(messages::search))
         .route("/api/history", answers(history))
@@ -139,34 +123,21 @@ fn fixed(kind: &'static str, text: &'static str) -> Route {
     any(wrong_method).get(move || async move { Answer::new(kind, text) })
 }
 
-/// GET or HEAD: shows something.
-fn shows(look: Handler<Answer>) -> Route {
-    blocking(MethodFilter::GET, |turns| &turns.page_in_threads, look)
-}
-
 /// POST: answers a question of the page. It changes nothing.
 fn answers(ask: Handler<Value>) -> Route {
-    blocking(
-        MethodFilter::POST,
-        |turns| &turns.page_in_threads,
-        move |gateway, request| {
-            request.check_kind()?;
-            Ok(Answer::json(&ask(gateway, request)?))
-        },
-    )
+    blocking(MethodFilter::POST, Lane::Page, move |gateway, request| {
+        request.check_kind()?;
+        Ok(Answer::of_value(&ask(gateway, request)?))
+    })
 }
 
 /// POST: changes something. It is in the log with who asked.
 fn changes(operate: Handler<Done>) -> Route {
-    blocking(
-        MethodFilter::POST,
-        |turns| &turns.page_in_threads,
-        move |gateway, request| {
-            let done = request.check_kind().and_then(|()| operate(gateway, request));
-            log(gateway, request, &done);
-            Ok(Answer::json(&done?.answer))
-        },
-    )
+    blocking(MethodFilter::POST, Lane::Page, move |gateway, request| {
+        let done = request.check_kind().and_then(|()| operate(gateway, request));
+        log(gateway, request, &done);
+        Ok(Answer::json(&done?.answer))
+    })
 }
 
 /// As [`answers`], with the actions of the API.
@@ -188,32 +159,19 @@ fn api_changes<F: Future<Output = Result<Done, HttpError>> + Send + 'static>(ope
 /// Runs a handler in a task of its own, so that a change is finished and logged even if the browser has left.
 fn in_task(handler: Arc<dyn Fn(Arc<Gateway>, CompleteRequest) -> Answering + Send + Sync>) -> Route {
     any(wrong_method).post(move |State(gateway): State<Arc<Gateway>>, Extension(request)| async move {
-        let turn = gateway.turns.page_in_tasks.clone().acquire_owned().await;
-        let task = tokio::spawn(async move {
-            let _turn = turn;
-            Ok(Answer::json(&handler(gateway.clone(), request).await?))
-        });
-        task.await.unwrap_or_else(|_| Err(gateway_failed()))
+        gateway.lanes.answer_in_task(handler(gateway.clone(), request)).await
     })
-}
-
-fn gateway_failed() -> HttpError {
-    HttpError::new(StatusCode::INTERNAL_SERVER_ERROR, "the gateway has failed")
 }
 
 /// Runs a handler in another thread, because the client that it uses waits for its replies.
 fn blocking(
     method: MethodFilter,
-    turns: fn(&Turns) -> &Arc<Semaphore>,
+    lane: Lane,
     handler: impl Fn(&Gateway, &CompleteRequest) -> Result<Answer, HttpError> + Copy + Send + Sync + 'static,
 ) -> Route {
     any(wrong_method).on(method, move |State(gateway): State<Arc<Gateway>>, Extension(request)| async move {
-        let turn = turns(&gateway.turns).clone().acquire_owned().await;
-        let answering = tokio::task::spawn_blocking(move || {
-            let _turn = turn;
-            handler(&gateway, &request)
-        });
-        answering.await.unwrap_or_else(|_| Err(gateway_failed()))
+        let owner = gateway.clone();
+        gateway.lanes.answer(lane, move || handler(&owner, &request)).await
     })
 }
 
@@ -244,7 +202,7 @@ fn metrics(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, HttpE
 }
 
 fn status_json(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, HttpError> {
-    Ok(Answer::json(&status::write(&*measured(gateway, request, Detail::Metrics)?)))
+    Ok(Answer::of_value(&status::write(&*measured(gateway, request, Detail::Metrics)?)))
 }
 
 /// `/status.json`, and what else the page needs at each refresh.
@@ -252,7 +210,7 @@ fn console_json(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, 
     let taken = measured(gateway, request, Detail::Console)?;
     let mut status = status::write(&taken);
     status["console"] = taken.console.clone().into();
-    Ok(Answer::json(&status))
+    Ok(Answer::of_value(&status))
 }
 
 #[derive(Deserialize)]

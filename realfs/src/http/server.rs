@@ -33,7 +33,7 @@ use tokio::time::{sleep, timeout};
 use tower_service::Service;
 
 /// The most bytes of the buffer of a connection, and so of the head of a request.
-const BUFFER_BYTES_MAX: usize = 64 << 10;
+const BUFFER_BYTES_MAX: usize = 32 << 10;
 /// How long a connection may live. Browsers and Prometheus connect again by themselves. So a client that doesn't read its
 /// answer can't keep a connection for ever. Who follows a topic may stay.
 const CONNECTION_TIME: Duration = Duration::from_secs(120);

@@ -6,6 +6,7 @@
 use crate::http::answer::{Answer, EVENTS, HttpError, JSON, PROBLEM, Problem};
 use axum::body::{Body, Bytes};
 use axum::response::IntoResponse;
+use hyper::header;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -51,7 +52,7 @@ pub(super) struct Events(pub(super) Body);
 
 impl IntoResponse for Events {
     fn into_response(self) -> axum::response::Response {
-        Answer::new(EVENTS, self.0).into_response()
+        ([(header::CONTENT_TYPE, EVENTS)], self.0).into_response()
     }
 }
 
