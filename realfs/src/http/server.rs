@@ -44,6 +44,8 @@ const SPARE_GRACE: Duration = Duration::from_secs(1);
 const STALL_MS: u32 = 30_000;
 /// How long nobody is accepted after the process has run out of descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(200);
+/// More than the lanes use together: a new connection to the broker needs one for a moment too.
+const THREADS_MAX: usize = 12;
 /// A thread that answers the page ends when it has had no request for so long.
 const IDLE_THREAD_TIME: Duration = Duration::from_secs(3);
 /// The first byte that a TLS client sends.
@@ -78,8 +80,11 @@ pub(super) fn start(
     end: impl Future + Send + 'static,
 ) -> io::Result<std::thread::JoinHandle<()>> {
     listener.set_nonblocking(true)?;
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().thread_keep_alive(IDLE_THREAD_TIME).build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .max_blocking_threads(THREADS_MAX)
+        .thread_keep_alive(IDLE_THREAD_TIME)
+        .build()?;
     let serve = move || {
         runtime.block_on(async {
             if let Ok(listener) = tokio::net::TcpListener::from_std(listener) {

@@ -150,8 +150,9 @@ impl AnswerMemory {
 }
 
 /// Keeps as much memory as the bytes need, until they are sent.
-fn occupy(mut memory: Held, bytes: Vec<u8>) -> Bytes {
-    memory.set(bytes.capacity() as u64);
+fn occupy(mut memory: Held, mut bytes: Vec<u8>) -> Bytes {
+    bytes.shrink_to_fit();
+    memory.set(bytes.len() as u64);
     memory.attach_to(bytes)
 }
 

@@ -1,7 +1,7 @@
 //! Which slot of a worker may reserve a job, and send it.
 //!
-//! While the [`Breaker`] is not closed, one slot at a time has a trial. And a job can ask for a lone turn, beside which no
-//! other slot has one.
+//! While the [`Breaker`] is not closed, one slot at a time has a trial. And a job can ask for a lone turn, beside which
+//! no other slot has one.
 
 use super::breaker::{Attempt, Breaker};
 use plimsoll_client::Position;
@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-/// A job that must run alone is looked for in so many turns. Other partitions can come first, or another worker takes it.
+/// A job that must run alone is looked for in so many turns. Other partitions can come first, or another worker
+/// takes it.
 const LONE_TURNS: u32 = 32;
 const LONE_JOBS_MAX: usize = 10_000;
 
