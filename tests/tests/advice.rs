@@ -43,6 +43,19 @@ fn consumers_explain_why_they_get_no_further() {
 }
 
 #[test]
+fn a_setting_that_would_not_do_what_it_says_is_refused() {
+    let shell = Shell::new(&[]);
+    shell.ends("plimsoll queue create q --max-deliveries 0", 2, "only once");
+    shell.ends("plimsoll queue create q --concurrency 0", 2, "queue pause");
+    shell.ends("plimsoll queue create q --retry-max 1m", 1, "no effect without retry");
+    shell.ok("plimsoll queue create q --rate 5");
+    shell.ok("plimsoll queue alter q --rate-period 1m");
+    shell.ends("plimsoll queue alter q --rate off --rate-period 2m", 1, "no effect without rate");
+    shell.ends("plimsoll schedule set s --cron '*/90 * * * *' x", 1, "the step 90 exceeds the minute");
+    shell.ends("plimsoll serve --data unused --takeover-after 5s", 2, "no effect without --pair");
+}
+
+#[test]
 fn an_error_names_the_command_that_helps() {
     let shell = Shell::new(&[]);
     shell.ends("plimsoll pub --once hello", 2, "plimsoll pub: --once needs --file; for arguments");

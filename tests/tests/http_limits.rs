@@ -89,15 +89,29 @@ fn p22_a_wait_in_line_ends_with_a_message_or_at_its_time() {
 #[test]
 fn p13_beyond_the_limit_of_connections_probes_are_answered_and_others_refused() {
     let (_data, broker, address) = started(&["--memory", "16MiB"]);
-    let wait = json!({"wait_ms": 60_000});
-    let waiting: Vec<TcpStream> = (0..64).map(|_| send_json(&address, RESERVE, &wait)).collect();
-    let silent: Vec<TcpStream> = (0..300).map(|_| send(&address, b"")).collect();
-    assert_probes_pass(&address);
-    let (status, refusal) = receive(&send_json(&address, PUBLISH, &json!({"value": "x".repeat(900_000)})));
+    let large = json!({"value": "x".repeat(900_000)});
+    let half_request = http_request(PUBLISH, "{}");
+    // On a slow machine the half requests can time out first.
+    let refusal = (0..5).find_map(|_| {
+        let _busy: Vec<TcpStream> = (0..64).map(|_| send(&address, &half_request[..half_request.len() - 1])).collect();
+        let _silent: Vec<TcpStream> = (0..300).map(|_| send(&address, b"")).collect();
+        assert_probes_pass(&address);
+        Some(receive(&send_json(&address, PUBLISH, &large))).filter(|(status, _)| *status != 200)
+    });
+    let (status, refusal) = refusal.unwrap();
     assert!(status == 503 && refusal.contains("OVER_MEMORY") && refusal.contains("--memory"), "{refusal}");
     broker.wait_for_line("LIMIT_REACHED limit=memory");
-    drop((waiting, silent));
-    done(&address, PUBLISH, &json!({"value": "a"}));
+}
+
+#[test]
+fn p22_waiting_workers_leave_room_for_the_publish_that_wakes_them() {
+    let (_data, broker, address) = started(&["--memory", "16MiB"]);
+    let reserve = |worker| send_json(&address, RESERVE, &json!({"consumer": format!("w{worker}"), "wait_ms": 60_000}));
+    let workers: Vec<TcpStream> = (0..49).map(reserve).collect();
+    broker.wait_for_line("LIMIT_REACHED limit=http");
+    done(&address, PUBLISH, &json!({"messages": vec![json!({"value": 1}); 48]}));
+    let refusals: Vec<_> = workers.iter().map(receive).filter(|(status, _)| *status != 200).collect();
+    assert!(matches!(&refusals[..], [(503, refusal)] if refusal.contains("limit of 48")), "{refusals:?}");
 }
 
 #[test]

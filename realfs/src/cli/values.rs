@@ -56,12 +56,14 @@ pub(crate) fn number(unit: Unit, range: &RangeInclusive<u64>, text: &str) -> Res
     unit.check(range, value).map(|()| value)
 }
 
-/// Refuses a 0 for this flag if that means the opposite of what it does elsewhere, such as in Sidekiq's `retry: 0`.
+/// Refuses a 0 that looks like "none", as in Sidekiq's `retry: 0`, but would mean "no limit" for this flag.
 pub(crate) fn check_zero(flag: &str, text: &str) -> Result<(), String> {
-    match flag == "max-deliveries" && text.parse() == Ok(0) {
-        true => Err("must be 1 to deliver a job only once, or off to retry it for ever".to_owned()),
-        false => Ok(()),
-    }
+    let must = match flag {
+        "max-deliveries" => "must be 1 to deliver a job only once, or off to retry it for ever",
+        "rate" | "concurrency" => "must be at least 1, or off for no limit; `plimsoll queue pause` stops all jobs",
+        _ => return Ok(()),
+    };
+    if text.parse() == Ok(0) { Err(must.to_owned()) } else { Ok(()) }
 }
 
 fn in_units_of(nanoseconds: u128, text: &str) -> Result<u64, String> {

@@ -20,6 +20,8 @@ pub(super) const CONNECTION_BYTES: u64 = 32 << 10;
 /// However small `--memory` is, there is room for so many connections, and for an answer of the largest size.
 const CONNECTIONS_MIN: u64 = 64;
 const ANSWER_BYTES_MIN: u64 = 16 << 20;
+/// So many connections are kept from waiting for messages, or a quarter if that is less.
+const CONNECTIONS_WITHOUT_WAIT: u64 = 64;
 /// A request is refused when nobody has got a turn for so long, or when it has waited so many times as long.
 const STANDSTILL: Duration = Duration::from_secs(3);
 const STANDSTILLS_MAX: u32 = 6;
@@ -33,6 +35,8 @@ pub(super) struct Capacity {
     pub(super) bodies: Arc<Share>,
     /// Requests of the API that are being carried out, and don't wait for messages.
     pub(super) requests: Arc<Share>,
+    /// Connections that wait for messages or follow a topic. They leave some to the requests that end their waits.
+    pub(super) waiting: Arc<Share>,
     /// Requests that wait for messages in the broker. See `api/waiting.rs`.
     pub(super) direct_waits: Arc<Share>,
     pub(super) shared_waits: Arc<Share>,
@@ -53,8 +57,10 @@ impl Capacity {
         let fifth = (descriptors.broker_connections / 5).max(1);
         let places = |users, count: usize| share(users, Limit::Places(count as u64));
         let connection_bytes_max = descriptors.connections as u64 * CONNECTION_BYTES;
+        let connections = of_memory("connections", 8, CONNECTIONS_MIN * CONNECTION_BYTES, connection_bytes_max);
         Capacity {
-            connections: of_memory("connections", 8, CONNECTIONS_MIN * CONNECTION_BYTES, connection_bytes_max),
+            waiting: share("requests that wait for messages", Limit::MostOf(connections.clone())),
+            connections,
             spare_connections: places("connections beyond the limit", descriptors.spare_connections),
             bodies: of_memory("bodies of requests", 16, 0, u64::MAX),
             requests: places("requests that are being carried out", fifth),
@@ -71,6 +77,8 @@ impl Capacity {
 
 enum Limit {
     Places(u64),
+    /// A place for each of these connections, except for a few.
+    MostOf(Arc<Share>),
     /// A part of `--memory`, which a reload can change. `max` is what the descriptors allow.
     Memory {
         memory: Arc<GatewayMemory>,
@@ -104,6 +112,10 @@ impl Share {
     pub(super) fn limit(&self) -> u64 {
         match &self.limit {
             Limit::Places(count) => *count,
+            Limit::MostOf(connections) => {
+                let count = connections.limit() / CONNECTION_BYTES;
+                count - (count / 4).min(CONNECTIONS_WITHOUT_WAIT)
+            }
             Limit::Memory { memory, divisor, min, max } => (memory.budget() / divisor).max(*min).min(*max),
         }
     }
@@ -160,6 +172,10 @@ impl Share {
         let (name, code, message) = match self.limit {
             Limit::Places(_) => {
                 ("http", "UNAVAILABLE", format!("HTTP has its limit of {limit} {users}; try again later"))
+            }
+            Limit::MostOf(_) => {
+                let advice = "try again later, run fewer workers, or raise --memory and ulimit -n";
+                ("http", "UNAVAILABLE", format!("HTTP has its limit of {limit} {users}; {advice}"))
             }
             Limit::Memory { max, .. } if limit == max => {
                 let count = limit / CONNECTION_BYTES;

@@ -273,6 +273,9 @@ fn add_headers(status: StatusCode, headers: &mut HeaderMap) {
         headers
             .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"Plimsoll\", charset=\"UTF-8\""));
     }
+    if status == StatusCode::SERVICE_UNAVAILABLE {
+        headers.insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
+    }
     if has_events(headers) {
         // Otherwise nginx holds events back until its buffer is full.
         headers.insert("x-accel-buffering", HeaderValue::from_static("no"));

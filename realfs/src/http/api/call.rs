@@ -7,6 +7,7 @@ use crate::http::answer::{CompleteRequest, HttpError};
 use crate::http::capacity::Held;
 use crate::http::{Gateway, body};
 use axum::extract::{FromRequestParts, Query};
+use bytes::Bytes;
 use hyper::StatusCode;
 use hyper::header::HeaderValue;
 use hyper::http::request::Parts;
@@ -28,8 +29,8 @@ pub(super) struct Call {
     idempotency_key: String,
     /// The names in the path.
     pub(super) names: Vec<String>,
-    /// Its place among the requests that are being carried out.
-    place: Option<Held>,
+    /// Among the requests that are being carried out, or later among those that wait.
+    place: Held,
 }
 
 impl FromRequestParts<Arc<Gateway>> for Call {
@@ -45,7 +46,7 @@ impl FromRequestParts<Arc<Gateway>> for Call {
             head.headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned());
         let idempotency_key =
             head.headers.get_all("idempotency-key").iter().map(text_of).collect::<Vec<_>>().join(", ");
-        let place = Some(gateway.capacity.requests.take_or_refuse(1).await?);
+        let place = gateway.capacity.requests.take_or_refuse(1).await?;
         Ok(Call { gateway: gateway.clone(), request, parameters, last_event, idempotency_key, names, place })
     }
 }
@@ -72,9 +73,12 @@ impl Call {
         format!("{} {:?}", self.request.path, self.parameters)
     }
 
-    /// Gives up its place and its body, because it may wait for long.
-    pub(super) fn make_room(&mut self) {
-        (self.place, self.request.body) = Default::default();
+    /// Counts as a request that waits for messages from now on, and gives up its body. Returns false if too many do.
+    pub(super) fn begin_waiting(&mut self) -> bool {
+        let Some(place) = self.gateway.capacity.waiting.try_take(1) else { return false };
+        self.place = place;
+        self.request.body = Bytes::new();
+        true
     }
 
     /// The JSON object in the body.

@@ -86,7 +86,9 @@ pub(super) async fn follow(mut call: Call) -> Result<Events, HttpError> {
     let requested = resumed.or(cursor.map(Next::Cursor)).or(offset.map(|offset| Next::Offset(offset.0)));
     let followers = &call.gateway.capacity.followers;
     let place = followers.try_take(1).ok_or_else(|| followers.refusal())?;
-    call.make_room();
+    if !call.begin_waiting() {
+        return Err(call.gateway.capacity.waiting.refusal());
+    }
     let (start, next) = match requested {
         Some(next) => (None, next),
         None => {

@@ -60,10 +60,7 @@ pub(super) struct Wait {
 impl Wait {
     pub(super) fn begin(call: &mut Call, requested_ms: u64) -> Wait {
         let direct = if requested_ms > 0 { call.gateway.capacity.direct_waits.try_take(1) } else { None };
-        if direct.is_some() {
-            call.make_room();
-        }
-        Wait { requested_ms, direct, in_line: None }
+        Wait { requested_ms, direct: direct.filter(|_| call.begin_waiting()), in_line: None }
     }
 
     /// How long the broker may wait now.
@@ -85,13 +82,13 @@ impl Wait {
         }
         let in_line = match &mut self.in_line {
             Some(in_line) => in_line,
+            None if !call.begin_waiting() => return Err(call.gateway.capacity.waiting.refusal()),
             None => {
                 let wait = Duration::from_millis(self.requested_ms.min(client.hello().await?.fetch_wait_ms_max));
                 self.in_line.insert(InLine::join(&call.gateway.lines, call.address(), Instant::now() + wait))
             }
         };
         drop(client);
-        call.make_room();
         in_line.turn = None;
         if Instant::now() < in_line.deadline {
             let (line, places) = (in_line.line.clone(), &call.gateway.capacity.shared_waits);

@@ -75,7 +75,8 @@ impl WebApp {
         while !is_stopping() {
             let why = self.turns.with_breaker(|breaker, now| breaker.reason_to_give_up(wait?, now).map(escape::text));
             if let Some(why) = why {
-                let (url, advice) = (&self.endpoint.url, "check the application and --url, or raise --wait");
+                let (url, advice) =
+                    (&self.endpoint.url, "check the application, --url and --reject-on, or raise --wait");
                 return Err(Failure::Refused(format!("{url} takes no jobs ({why}); {advice}")));
             }
             match self.turns.next() {
@@ -134,7 +135,7 @@ impl WebApp {
                 if has_broken_off { Verdict::Interrupted } else { Verdict::Failed }
             }
         };
-        Ending { status, summary: escape::text(&reason), ..Ending::new(verdict, reason) }
+        Ending { status, summary: escape::text(&reason) + advice(status), ..Ending::new(verdict, reason) }
     }
 
     /// An interrupted job may have crashed the application, or may only have run beside the one that did.
@@ -165,6 +166,7 @@ fn advice(status: Option<u16>) -> &'static str {
     match status {
         Some(401 | 403) => "; check --secret-file",
         Some(300..=399 | 404 | 405) => "; check --url",
+        Some(504) => "; the job may still run, so raise the timeout of the proxy",
         _ => "",
     }
 }
