@@ -36,6 +36,8 @@ RULES = [
     "is a priority, and there can be",
     "which priorities would break",
     "which would break order=key",
+    # Whether a setting has an effect depends on those that the queue has.
+    "has no effect without",
     # Whether an id is in use depends on earlier requests.
     "has this id, and another key or value",
     # Only the broker knows its time zones, its cron patterns, and where a page of a list has ended.

@@ -11,7 +11,6 @@ use super::publish::{IdempotencyKey, id, job};
 use crate::http::answer::HttpError;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
-use hyper::StatusCode;
 use plimsoll_client::wire::Id;
 use plimsoll_client::{self as client, Error};
 use serde::{Deserialize, Serialize};
@@ -189,10 +188,10 @@ impl Part {
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, HttpError> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "delay_ms", "at_ms"])?;
     let Object(Transaction { consumer, level, id, parts, .. }) = body::parse_with_messages(&call.request.body)?;
-    // The broker would refuse them too, but until then they would take many times the memory of their text.
+    // The client library would refuse them too, but until then they would take many times the memory of their text.
     if parts.len() > PARTS_MAX {
         let message = format!("a transaction has at most {PARTS_MAX} parts; nothing of it was done");
-        return Err(HttpError::new(StatusCode::PAYLOAD_TOO_LARGE, &message));
+        return Err(HttpError::invalid("parts", &message));
     }
     let mut transaction = match call.id(id.as_deref()) {
         Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),
