@@ -502,9 +502,24 @@ fn p16_a_text_in_the_body_is_the_same_id_as_in_the_header() {
     for duplicate in [false, true] {
         assert_eq!(done(&address, "POST /v1/transactions", &part)["duplicate"], duplicate);
     }
+    // No topic would remember it.
+    let without_publish =
+        json!({"id": "order-19", "parts": [{"ack": {"topic": "default", "group": "g", "offset": 0}}]});
+    assert_eq!(ask(&address, "POST /v1/transactions", &without_publish).0, 400);
     of_queue(&address, "PUT", "", json!({}));
     let promoted = of_queue(&address, "POST", "/promote", json!({"id": "order-17"}));
     assert_eq!(promoted, json!({"promoted": 1, "positions": ["0:0"]}));
+}
+
+#[test]
+fn p6_a_fetch_with_an_ack_can_be_repeated() {
+    let (_data, _broker, address) = started(&[]);
+    done(&address, PUBLISH, &json!({"messages": [{"value": "a"}, {"value": "b"}]}));
+    let fetch = |body: Value| offsets(&done(&address, "POST /v1/topics/default/groups/g/fetch", &body));
+    assert_eq!(fetch(json!({"max": 1})), [0]);
+    for _ in 0..2 {
+        assert_eq!(fetch(json!({"ack_position": "0:0"})), [1]);
+    }
 }
 
 #[test]

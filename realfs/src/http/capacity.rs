@@ -22,6 +22,8 @@ const CONNECTIONS_MIN: u64 = 64;
 const ANSWER_BYTES_MIN: u64 = 16 << 20;
 /// So many connections are kept from waiting for messages, or a quarter if that is less.
 const CONNECTIONS_WITHOUT_WAIT: u64 = 64;
+/// The broker can count 240 KB for a connection that waits. If these exceeded the share of clients, it would close some.
+const BUDGET_OF_WAIT: u64 = 8 << 20;
 /// A request is refused when nobody has got a turn for so long, or when it has waited so many times as long.
 const STANDSTILL: Duration = Duration::from_secs(3);
 const STANDSTILLS_MAX: u32 = 6;
@@ -56,6 +58,9 @@ impl Capacity {
         // A fifth each for requests, two kinds of waits, followers and idle connections.
         let fifth = (descriptors.broker_connections / 5).max(1);
         let places = |users, count: usize| share(users, Limit::Places(count as u64));
+        let waits = |max: usize| {
+            share("requests that wait in the broker", Limit::Waits { memory: memory.clone(), max: max as u64 })
+        };
         let connection_bytes_max = descriptors.connections as u64 * CONNECTION_BYTES;
         let connections = of_memory("connections", 8, CONNECTIONS_MIN * CONNECTION_BYTES, connection_bytes_max);
         Capacity {
@@ -65,10 +70,11 @@ impl Capacity {
             bodies: of_memory("bodies of requests", 16, 0, u64::MAX),
             requests: places("requests that are being carried out", fifth),
             // With the requests they stay below the default of --max-per-address.
-            direct_waits: places("requests that wait for messages", fifth.div_ceil(4) * 3),
-            shared_waits: places("requests that wait for messages", fifth),
+            direct_waits: waits(fifth.div_ceil(4) * 3),
+            shared_waits: waits(fifth),
             followers: places("clients that follow a topic", fifth),
             answers: of_memory("answers", 16, ANSWER_BYTES_MIN, u64::MAX),
+            // It does not grow with --memory.
             metrics: of_memory("unread answers of /metrics", u64::MAX, ANSWER_BYTES_MIN, u64::MAX),
             idle_connections: fifth,
         }
@@ -77,6 +83,11 @@ impl Capacity {
 
 enum Limit {
     Places(u64),
+    /// A place for each [`BUDGET_OF_WAIT`] of `--memory`, and at most `max`.
+    Waits {
+        memory: Arc<GatewayMemory>,
+        max: u64,
+    },
     /// A place for each of these connections, except for a few.
     MostOf(Arc<Share>),
     /// A part of `--memory`, which a reload can change. `max` is what the descriptors allow.
@@ -112,6 +123,7 @@ impl Share {
     pub(super) fn limit(&self) -> u64 {
         match &self.limit {
             Limit::Places(count) => *count,
+            Limit::Waits { memory, max } => (memory.budget() / BUDGET_OF_WAIT).clamp(1, *max),
             Limit::MostOf(connections) => {
                 let count = connections.limit() / CONNECTION_BYTES;
                 count - (count / 4).min(CONNECTIONS_WITHOUT_WAIT)
@@ -170,7 +182,7 @@ impl Share {
     pub(super) fn refusal(&self) -> HttpError {
         let (users, limit) = (self.users, self.limit());
         let (name, code, message) = match self.limit {
-            Limit::Places(_) => {
+            Limit::Places(_) | Limit::Waits { .. } => {
                 ("http", "UNAVAILABLE", format!("HTTP has its limit of {limit} {users}; try again later"))
             }
             Limit::MostOf(_) => {
@@ -184,7 +196,7 @@ impl Share {
                 ("http", Code::TooManyConnections.as_str(), message)
             }
             Limit::Memory { .. } => {
-                let advice = "nothing of this request was done; try again, or raise --memory";
+                let advice = "try again, or raise --memory";
                 let message = format!("HTTP's {users} take the {limit} bytes that --memory leaves them; {advice}");
                 ("memory", Code::OverMemory.as_str(), message)
             }

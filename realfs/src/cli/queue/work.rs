@@ -65,8 +65,8 @@ If the queue has a timeout, the broker takes the message away after that time, a
 The command and its children get SIGTERM and SIGKILL in the same way.
 
 With --url the message is the body of a POST, and the variables above are headers such as Plimsoll-Position, \
-percent-encoded. Each request that is sent uses up a delivery, unless the application declines it with 401 or 429. When five \
-different messages in a row fail, the worker tries one at a time, until one succeeds.
+percent-encoded. Each request that is sent uses up a delivery, unless the application declines it with 401 or 429. \
+When five different messages in a row fail, the worker tries one at a time, until one succeeds.
 
 At the first SIGTERM or SIGINT the worker reserves nothing more, waits for the running commands, and confirms their messages. At the second \
 one the commands get SIGTERM, and nothing is tried again.

@@ -77,7 +77,8 @@ struct ToPublish {
     level: Level,
     #[serde(default, rename = "strict")]
     _strict: Strict,
-    /// A text such as `order-17`, or two numbers, `<producer>:<sequence>`. The topic stores a publish with the same id only once
+    /// A text such as `order-17`, or two numbers, `<producer>:<sequence>`.
+    /// The topic stores a publish with the same id only once
     #[serde(default, deserialize_with = "id")]
     #[schema(value_type = String, min_length = 1)]
     id: Option<String>,

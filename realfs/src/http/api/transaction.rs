@@ -30,7 +30,8 @@ struct Transaction {
     level: Level,
     #[serde(default, rename = "strict")]
     _strict: Strict,
-    /// A text such as `order-17`, or two numbers, `<producer>:<sequence>`. A transaction with the same id is carried out only once. The topic of its first publish remembers the id
+    /// A text such as `order-17`, or two numbers, `<producer>:<sequence>`.
+    /// A transaction with the same id is carried out only once. The topic of its first publish remembers the id
     #[serde(default, deserialize_with = "id")]
     #[schema(value_type = String, min_length = 1)]
     id: Option<String>,
@@ -196,7 +197,7 @@ pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, HttpError> {
     let mut transaction = match call.id(id.as_deref()) {
         Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),
         // Some clients send the header with every request. Without a publish no topic remembers it, and a repetition is refused anyway.
-        Some(Id::Text(text)) if parts.iter().any(|part| matches!(part, Part::Publish(_))) => {
+        Some(Id::Text(text)) if id.is_some() || parts.iter().any(|part| matches!(part, Part::Publish(_))) => {
             client::Transaction::with_id(text)
         }
         _ => client::Transaction::new(),

@@ -66,7 +66,8 @@ impl WebApp {
         &self.stop_requests
     }
 
-    /// Waits until a slot may reserve a job. `None`: the worker stops. Fails if the application takes no job for `wait`.
+    /// Waits until a slot may reserve a job. `None`: the worker stops.
+    /// Fails if the application takes no job for `wait`.
     pub(super) fn await_turn(
         &self,
         wait: Option<Duration>,
