@@ -175,7 +175,8 @@ def mistakes_are_refused():
         ({"KAFKA_LISTENER_NAME_A_SCRAM-SHA-256_SASL_JAAS_CONFIG": "x"}, "sign-in or TLS"),
         ({"KAFKA_OPTS": "-Djava.security.auth.login.config=/x"}, "sign-in or TLS"),
         ({"KAFKA_CFG_AUTHORIZER_CLASS_NAME": "x"}, "sign-in or TLS"),
-        ({"KAFKA_CONTROLLER_QUORUM_VOTERS": "1@a:1,2@b:1"}, "several nodes"),
+        ({"KAFKA_PROCESS_ROLES": "controller"}, "only a controller"),
+        ({"KAFKA_CFG_PROCESS_ROLES": "controller", "KAFKA_CFG_LISTENERS": "RAFT://:9093"}, "only a controller"),
         ({"KAFKA_LISTENERS": "CONTROLLER://:9093"}, "only a controller"),
         ({"KAFKA_LISTENERS": "localhost:9092"}, "write NAME://host:port"),
         ({"KAFKA_LISTENERS": "A://:1", "KAFKA_ADVERTISED_LISTENERS": "B://b:1"}, "has the listener B"),
@@ -187,6 +188,62 @@ def mistakes_are_refused():
     print("plimsoll-kafka, with mistakes: ok")
 
 
+def a_node_of_a_cluster_is_refused():
+    container = Container(image("plimsoll-kafka"), SCRATCH)
+    path = container.environment["PATH"]
+    signs = [
+        {"CONTROLLER_QUORUM_VOTERS": "1@a:9093,2@b:9093"},
+        {"CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": "a:9093,b:9093,c:9093"},
+        {"INITIAL_CONTROLLERS": "0@a:9093:x,1@b:9093:y"},
+        {"ZOOKEEPER_CONNECT": "a:2181,b:2181/kafka"},
+        {"OFFSETS_TOPIC_REPLICATION_FACTOR": "3"},
+        {"DEFAULT_REPLICATION_FACTOR": "2"},
+        {"TRANSACTION_STATE_LOG_REPLICATION_FACTOR": "3"},
+        {"CONFLUENT_LICENSE_TOPIC_REPLICATION_FACTOR": "3"},
+        {"SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR": "2"},
+        {"MIN_INSYNC_REPLICAS": "2"},
+        {"PROCESS_ROLES": "broker", "CONTROLLER_QUORUM_VOTERS": "1@controller:9093"},
+        {"BROKER_ID": "2", "ZOOKEEPER_CONNECT": "zookeeper:2181"},
+        {"NODE_ID": "10", "CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": "a:9093"},
+        {"NODE_ID": "1", "CONTROLLER_QUORUM_VOTERS": "10@a:9093"},
+        {"NODE_ID": "1", "INITIAL_CONTROLLERS": "0@a:9093:x"},
+        {"NODE_ID_COMMAND": "hostname"},
+        {"CONTROLLER_QUORUM_BOOTSTRAP_SERVERS_COMMAND": "cat /nodes"},
+        {"CONTROLLER_QUORUM_BOOTSTRAP_SERVERS_FILE": "/nodes"},
+        {"INITIAL_CONTROLLERS_FILE": "/nodes"},
+    ]
+    for environment in [
+        *({prefix + name: value for name, value in sign.items()} for sign in signs for prefix in ["KAFKA_", "KAFKA_CFG_"]),
+        {"STORAGE_FORMAT_ARGS": "--initial-controllers 1@a:9093:x,2@b:9093:y"},
+        {"STORAGE_FORMAT_ARGS": "--no-initial-controllers"},
+        {"BROKER_ID_COMMAND": "hostname"},
+    ]:
+        container.environment = {"PATH": path, **environment}
+        container.start()
+        assert container.process.wait(20) == 2, (environment, container.output())
+        assert container.output().startswith(f"plimsoll-kafka: {next(iter(environment))}"), container.output()
+        assert "messages of its own; keep one" in container.output(), container.output()
+    print("plimsoll-kafka, as a node of a cluster: ok")
+
+
+def the_only_node_starts():
+    container = Container(image("plimsoll-kafka"), SCRATCH)
+    path = container.environment["PATH"]
+    for environment in [
+        {"KAFKA_NODE_ID": "7", "KAFKA_PROCESS_ROLES": "broker,controller", "KAFKA_CONTROLLER_QUORUM_VOTERS": "7@a:9093",
+         "KAFKA_TRANSACTION_STATE_LOG_MIN_ISR": "1", "KAFKA_DEFAULT_REPLICATION_FACTOR": "1"},
+        {"KAFKA_NODE_ID": "1", "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": "a:9093", "STORAGE_FORMAT_ARGS": "--standalone"},
+        {"KAFKA_CFG_NODE_ID": "0", "KAFKA_CFG_PROCESS_ROLES": "controller,broker", "KAFKA_INITIAL_CONTROLLERS": "0@a:9093:x"},
+        {"KAFKA_BROKER_ID": "1", "KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181"},
+        {"KAFKA_BROKER_ID": "-1", "KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181"},
+    ]:
+        container.environment = {"PATH": path, **environment}
+        container.start()
+        container.wait_until_healthy()
+        container.stop()
+    print("plimsoll-kafka, as the only node: ok")
+
+
 assert os.uname().machine == "x86_64", "the tests of the images need a machine with amd64"
 socket.sethostname("container")
 for user in ["0:0", "4711:4711"]:
@@ -196,4 +253,6 @@ modules_start_it()
 compose_file_keeps_working()
 messages_are_in_the_mounted_volume()
 mistakes_are_refused()
+a_node_of_a_cluster_is_refused()
+the_only_node_starts()
 plain_image_keeps_messages("arm64", "4711:4711")
