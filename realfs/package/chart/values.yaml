@@ -19,7 +19,7 @@ pair:
   # A Secret with the store's variables, such as AWS_ACCESS_KEY_ID.
   credentials: ""
   # HAProxy leads the service to the primary.
-  proxyImage: docker.io/library/haproxy:3.2
+  proxyImage: docker.io/library/haproxy:3.5
   proxyResources: {}
 
 # Further settings of `plimsoll serve`, such as retain-age: 7d.

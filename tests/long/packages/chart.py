@@ -2,6 +2,8 @@
 
     chart.py PACKAGES SCRATCH alone|pair      how the release begins
 
+A release that begins as a pair runs with IPv6 only, and as OpenShift would run it.
+
 No kubelet runs. The pods are containers in network namespaces, and this file restarts them as a StatefulSet would.
 """
 
@@ -21,8 +23,11 @@ from container import Container, run, wait_until
 PACKAGES, SCRATCH = map(Path, sys.argv[1:3])
 [CHART] = PACKAGES.glob("plimsoll-*.tgz")
 [IMAGE] = PACKAGES.glob("plimsoll-[0-9]*-amd64.image.tar")
+BEGINS_ALONE = sys.argv[3] == "alone"
+IS_IPV6 = IS_OPENSHIFT = not BEGINS_ALONE
+NETWORK = "fd00::" if IS_IPV6 else "10.0.0."
 # This namespace has the bridge, and on it the DNS server, the store and the proxy.
-BRIDGE = "10.0.0.1"
+BRIDGE = f"{NETWORK}1"
 DOMAIN = "shop-pods.default.svc.cluster.local"
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -36,6 +41,21 @@ def succeeds(*command):
     return subprocess.run(command, capture_output=True).returncode == 0
 
 
+def in_url(address):
+    return f"[{address}]" if IS_IPV6 else address
+
+
+def add_address(*ip, address, device):
+    run(*ip, "address", "add", *([f"{address}/64", "nodad"] if IS_IPV6 else [f"{address}/24"]), "dev", device)
+
+
+def offer_ipv6():
+    add_address("ip", address=BRIDGE, device="bridge")
+    store = os.environ["AWS_ENDPOINT"].removeprefix("http://")
+    in_background("store", "socat", f"TCP6-LISTEN:9000,bind=[{BRIDGE}],reuseaddr,fork,nodelay", f"TCP4:{store},nodelay")
+    os.environ["AWS_ENDPOINT"] = f"http://[{BRIDGE}]:9000"
+
+
 def start_apiserver():
     key, tokens = SCRATCH / "accounts.pem", SCRATCH / "tokens"
     run("openssl", "genrsa", "-out", key)
@@ -43,7 +63,7 @@ def start_apiserver():
     etcd = in_background("etcd", "etcd", "--data-dir", SCRATCH / "etcd")
     server = in_background(
         "apiserver", "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1",
-        f"--advertise-address={BRIDGE}", f"--cert-dir={SCRATCH}/apiserver", f"--token-auth-file={tokens}",
+        "--advertise-address=10.0.0.1", f"--cert-dir={SCRATCH}/apiserver", f"--token-auth-file={tokens}",
         f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
         "--service-account-issuer=https://127.0.0.1", "--service-cluster-ip-range=10.96.0.0/24")
     os.environ["KUBECONFIG"] = str(SCRATCH / "kubeconfig")
@@ -54,7 +74,29 @@ def start_apiserver():
     run("kubectl", "config", "use-context", "test")
     wait_until("the API server", lambda: succeeds("kubectl", "get", "namespace", "default"))
     run("kubectl", "label", "namespace", "default", "pod-security.kubernetes.io/warn=restricted")
+    if IS_OPENSHIFT:
+        add_api_of_openshift()
     return [server, etcd]
+
+
+def add_api_of_openshift():
+    name = "securitycontextconstraints.security.openshift.io"
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+    run("kubectl", "create", "--filename=-", input=json.dumps({
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": name},
+        "spec": {"group": "security.openshift.io", "scope": "Cluster", "versions": [version],
+                 "names": {"kind": "SecurityContextConstraints", "plural": "securitycontextconstraints"}}}))
+    wait_until("OpenShift's API", lambda: succeeds("kubectl", "get", name))
+
+
+def user_of(template):
+    """OpenShift refuses ids from outside the namespace's range, and fills in its own."""
+    ids = template["securityContext"]
+    if IS_OPENSHIFT:
+        assert not ids.keys() & {"runAsUser", "runAsGroup", "fsGroup"}, ids
+        return "1000650000:0"
+    assert ids["fsGroup"] == ids["runAsGroup"], ids
+    return "{runAsUser}:{runAsGroup}".format(**ids)
 
 
 def install():
@@ -86,6 +128,10 @@ def install():
     assert refused.returncode != 0 and "immutable" in refused.stderr, refused.stderr
     brokers = json.loads(run("kubectl", "get", "statefulset", "shop", "--output=json"))
     proxy = json.loads(run("kubectl", "get", "configmap", "shop-proxy", "--output=json"))
+    proxies = json.loads(run("kubectl", "get", "deployment", "shop-proxy", "--output=json"))["spec"]["template"]["spec"]
+    assert user_of(proxies) == user_of(brokers["spec"]["template"]["spec"])
+    assert proxies["containers"][0]["env"] == [
+        {"name": "POD_IP", "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": "status.podIP"}}}], proxies
     assert "--insecure" not in brokers["spec"]["template"]["spec"]["containers"][0]["args"]
     policy = json.loads(run("kubectl", "get", "networkpolicy", "alone", "--output=json"))
     assert [rule["ports"] for rule in policy["spec"]["ingress"] if "from" not in rule] == [
@@ -120,15 +166,15 @@ class Pod:
             run("ip", "-n", self.name, "link", "set", device, "up")
         files = {f"/secret/{file.name}": file.read_text() for file in secret.iterdir()}
         files["/etc/resolv.conf"] = f"nameserver {BRIDGE}\n"
-        user = "{runAsUser}:{runAsGroup}".format(**template["securityContext"])
+        user = user_of(template)
         store = {name: value for name, value in os.environ.items() if name.startswith("AWS_")}
         self.container = Container(IMAGE, SCRATCH, user=user, read_only=True, files=files, network=self.name, environment=store)
 
     def start(self):
         self.last_byte += 1
-        Pod.addresses[self.name] = f"10.0.0.{self.last_byte}"
-        run("ip", "-n", self.name, "address", "flush", "dev", "eth0")
-        run("ip", "-n", self.name, "address", "add", f"{Pod.addresses[self.name]}/24", "dev", "eth0")
+        Pod.addresses[self.name] = f"{NETWORK}{self.last_byte}"
+        run("ip", "-n", self.name, "address", "flush", "dev", "eth0", "scope", "global")
+        add_address("ip", "-n", self.name, address=Pod.addresses[self.name], device="eth0")
         records = [f"{address} {name}.{DOMAIN}\n" for name, address in Pod.addresses.items()]
         (SCRATCH / "records").write_text("".join([*records, f"{BRIDGE} shop.default.svc\n"]))
         run("kill", "-HUP", self.dns.pid)
@@ -137,7 +183,7 @@ class Pod:
     def answers(self, path):
         assert self.container.process.poll() is None, self.container.output()
         try:
-            return HTTP.open(f"http://{Pod.addresses[self.name]}:7718{path}", timeout=1).status == 200
+            return HTTP.open(f"http://{in_url(Pod.addresses[self.name])}:7718{path}", timeout=1).status == 200
         except (urllib.error.URLError, OSError):
             return False
 
@@ -214,7 +260,9 @@ def roll(pods, spec, shop):
         shop.wait_for_progress()
 
 
-def run_pair(spec, proxy, begins_alone):
+def run_pair(spec, proxy):
+    if IS_IPV6:
+        offer_ipv6()
     secret = make_secret()
     (SCRATCH / "records").touch()
     dns = in_background("dns", "dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/#/",
@@ -223,10 +271,10 @@ def run_pair(spec, proxy, begins_alone):
     (SCRATCH / "resolv.conf").write_text(f"nameserver {BRIDGE}\n")
     run("mount", "--bind", SCRATCH / "resolv.conf", "/etc/resolv.conf")
     (SCRATCH / "haproxy.cfg").write_text(proxy.replace("maxconn 20000", "maxconn 200"))
-    in_background("haproxy", "haproxy", "-W", "-db", "-f", SCRATCH / "haproxy.cfg")
+    in_background("haproxy", "env", f"POD_IP={BRIDGE}", "haproxy", "-W", "-db", "-f", SCRATCH / "haproxy.cfg")
     pods = [Pod(index, spec["template"]["spec"], secret, dns) for index in range(spec["replicas"])]
     shop = Shop(secret)
-    if begins_alone:
+    if BEGINS_ALONE:
         grow_into_pair(pods, shop)
     else:
         for pod in pods:
@@ -257,4 +305,4 @@ servers = start_apiserver()
 rendered = install()
 for server in servers:
     server.kill()
-run_pair(*rendered, begins_alone=sys.argv[3] == "alone")
+run_pair(*rendered)

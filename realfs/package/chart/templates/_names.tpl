@@ -18,6 +18,19 @@ app.kubernetes.io/component: proxy
 {{ .Release.Name }}-pods.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{- define "plimsoll.podSecurity" -}}
+runAsNonRoot: true
+{{- /* OpenShift gives a pod the ids of its namespace, and refuses others. Elsewhere the image would run as root. */}}
+{{- if not (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+runAsUser: 10717
+runAsGroup: 10717
+fsGroup: 10717
+{{- end }}
+fsGroupChangePolicy: OnRootMismatch
+seccompProfile:
+  type: RuntimeDefault
+{{- end }}
+
 {{- define "plimsoll.containerSecurity" -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true

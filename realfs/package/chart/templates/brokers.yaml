@@ -40,24 +40,18 @@ spec:
               labelSelector:
                 matchLabels: {{- include "plimsoll.brokerLabels" . | nindent 18 }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10717
-        runAsGroup: 10717
-        fsGroup: 10717
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+      securityContext: {{- include "plimsoll.podSecurity" . | nindent 8 }}
       containers:
         - name: broker
           image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
           args:
             - serve
             - --data=/data/plimsoll
-            - --listen=0.0.0.0:7717
+            # That takes IPv4 too.
+            - --listen=[::]:7717
             - --advertise=$(POD_NAME).{{ include "plimsoll.domain" . }}:7717
             # With a secret this is HTTPS. Only the paths of the probes also answer without TLS.
-            - --http=0.0.0.0:7718
+            - --http=[::]:7718
             {{- if .Values.exposeHttp }}
             {{- $inNamespace := printf "%s.%s" $name .Release.Namespace }}
             {{- $inCluster := print $inNamespace ".svc" }}

@@ -2,6 +2,10 @@
 {{- define "plimsoll.haproxy" -}}
 global
     maxconn 20000
+    # By default, newer versions ask for IPv6 addresses only if there is a default route for them.
+    .if version_atleast(3.3)
+    dns-accept-family ipv4,ipv6
+    .endif
 
 resolvers cluster
     parse-resolv-conf
@@ -17,6 +21,8 @@ defaults
 {{ range list 7717 7718 }}
 listen port-{{ . }}
     bind :{{ . }}
+    # For a cluster with IPv6. Binding to :: would fail on a kernel without it.
+    bind "${POD_IP}:{{ . }}"
     option httpchk GET /readyz
     timeout check 3s
     default-server check port 7718 inter 500ms rise 1 fall 2 on-marked-down shutdown-sessions
@@ -59,15 +65,16 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "plimsoll.proxyLabels" . | nindent 14 }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10717
-        seccompProfile:
-          type: RuntimeDefault
+      securityContext: {{- include "plimsoll.podSecurity" . | nindent 8 }}
       containers:
         - name: proxy
           image: {{ .Values.pair.proxyImage | quote }}
           command: [haproxy, -W, -db, -f, /config/haproxy.cfg]
+          env:
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
           ports:
             - { name: clients, containerPort: 7717 }
             - { name: http, containerPort: 7718 }
