@@ -39,7 +39,7 @@ pub mod pair;
 mod partition;
 pub mod queue_settings;
 pub mod recovery;
-mod recurrence;
+pub mod recurrence;
 mod scram;
 pub mod scripts;
 pub mod secret;

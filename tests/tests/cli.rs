@@ -26,7 +26,8 @@ fn every_verb_explains_itself_with_examples() {
         }
     }
     let (code, version, _) = told(run(["--version"]));
-    assert_eq!((code, version.as_str()), (0, concat!("plimsoll ", env!("CARGO_PKG_VERSION"), "\n")));
+    let release = version.strip_prefix(concat!("plimsoll ", env!("CARGO_PKG_VERSION"), " (time zones 20"));
+    assert!(code == 0 && release.is_some_and(|release| release.len() == "26f)\n".len()), "{version}");
 }
 
 #[test]

@@ -74,7 +74,7 @@ pub const EXIT_USAGE: i32 = crate::exit::USAGE;
 
 /// A durable log broker that says, with every reply, how safe a message is.
 #[derive(Parser, Debug)]
-#[command(name = "plimsoll", version, arg_required_else_help = true)]
+#[command(name = "plimsoll", version, long_version = long_version(), arg_required_else_help = true)]
 pub struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -236,4 +236,8 @@ mod tests {
             assert!(line.chars().count() <= 80, "{line}");
         }
     }
+}
+
+fn long_version() -> String {
+    format!("{} (time zones {})", env!("CARGO_PKG_VERSION"), plimsoll_core::recurrence::time_zone_release())
 }

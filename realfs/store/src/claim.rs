@@ -14,8 +14,8 @@ use crate::verify::find_damage;
 use object_store::{ObjectMeta, ObjectStoreExt};
 use plimsoll_core::effect::{IoError, IoErrorKind};
 use slatedb::config::{
-    CloseOptions, CompactionWorkerOptions, CompactorOptions, FlushOptions, FlushType, GarbageCollectorDirectoryOptions,
-    GarbageCollectorOptions, Settings,
+    CloseOptions, CompactionWorkerOptions, CompactorOptions, EpochClaim, FlushOptions, FlushType,
+    GarbageCollectorDirectoryOptions, GarbageCollectorOptions, Settings,
 };
 use slatedb::db_cache::DbCache;
 use slatedb::{Db, SstBlockSize, WalReader, WriteBatch, WriteHandle};
@@ -88,7 +88,7 @@ impl Claim {
             // One request fetches the small files of many topics.
             .with_sst_block_size(SstBlockSize::Block64Kib)
             .with_db_cache(cache, 0)
-            .with_expected_epoch(known.unwrap_or(0));
+            .with_epoch_claim(EpochClaim::ExpectCurrent(known.unwrap_or(0)));
         let db = building.build().await.map_err(|error| place.objects.gate.close(from_database(&error)))?;
         let epoch = db.manifest().writer_epoch();
         let claim = Arc::new(Claim {
