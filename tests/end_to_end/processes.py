@@ -4,6 +4,7 @@ import contextlib
 import os
 import signal
 import subprocess
+import tempfile
 import threading
 import time
 
@@ -43,12 +44,21 @@ class Processes:
         self.lock = threading.Lock()
         self.running = []
 
+    def make_directory(self, prefix):
+        """A new one. After `close` it would keep the directory of the round from being removed."""
+        with self.lock:
+            self.check_open()
+            return tempfile.mkdtemp(prefix=prefix, dir=self.directory)
+
+    def check_open(self):
+        if self.errors.closed:
+            raise RuntimeError("the round is over")
+
     def start(self, *command, env=(), **options):
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("PLIMSOLL_")}
         defaults = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": self.errors, "cwd": self.directory, "text": True}
         with self.lock:
-            if self.errors.closed:
-                raise RuntimeError("the round is over")
+            self.check_open()
             process = subprocess.Popen(list(map(str, command)), env=inherited | dict(env), start_new_session=True, **defaults | options)
             self.running = [process, *(other for other in self.running if other.returncode is None)]
         return process
