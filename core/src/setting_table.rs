@@ -105,7 +105,10 @@ impl<K: SettingKey> SettingRow<K> {
     /// # Errors
     /// Half a sentence that says what can be written: `must be …, not …`.
     pub fn parse(&self, text: &str) -> Result<u64, String> {
-        parse_value(self.words, self.max, text)
+        match self.unit {
+            Unit::Or(word, _) if word == text => Ok(0),
+            _ => parse_value(self.words, self.max, text),
+        }
     }
 
     /// Writes a value as [`SettingRow::parse`] reads it.

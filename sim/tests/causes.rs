@@ -48,7 +48,12 @@ fn only_a_client_that_asks_gets_the_cause() {
         ("ABORT @t q 0 99999999999999\n", "BAD_REQUEST", "cause=delay-too-long"),
         ("CONFIGURE @t q lease-ms=0\n", "BAD_REQUEST", "cause=bad-queue-setting;setting=lease-ms"),
         ("OPEN @t r start retry-max-ms=5\n", "BAD_REQUEST", "cause=bad-queue-setting;setting=retry-max-ms"),
-        ("OPEN @t r start rate=0 rate-period-ms=5\n", "BAD_REQUEST", "cause=bad-queue-setting;setting=rate-period-ms"),
+        ("OPEN @t r start retry-ms=6 retry-max-ms=5\n", "BAD_REQUEST", "cause=bad-queue-setting;setting=retry-max-ms"),
+        (
+            "OPEN @t r start rate=off rate-period-ms=5\n",
+            "BAD_REQUEST",
+            "cause=bad-queue-setting;setting=rate-period-ms",
+        ),
         ("OPEN @t r start retry-max-ms=99999999999\n", "BAD_REQUEST", "cause=bad-queue-setting;setting=retry-max-ms"),
         ("PUBN DURABLE 1 h.plimsoll-delay=soon\nx\n", "BAD_REQUEST", "cause=bad-header"),
         (&long_header, "BAD_NAME", "cause=bad-header"),

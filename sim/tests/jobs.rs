@@ -113,6 +113,37 @@ fn p15_a_step_of_the_clock_is_followed_within_a_second() {
 }
 
 #[test]
+fn p15_jobs_that_were_due_by_a_wrong_clock_wait_again_when_it_is_corrected() {
+    const DAY_MS: i64 = 86_400_000;
+    for (order, restarts) in [("none", false), ("none", true), ("key", false), ("key", true)] {
+        // With a small journal, a checkpoint has the jobs as due.
+        let mut shop = Shop::new(Config { journal_bytes: 512, ..plain() });
+        shop.expect(&format!("OPEN @t q start order={order}"), "OPENED 0 new");
+        shop.publish("key=a delay=86400000", "first");
+        shop.publish("key=a delay=86400001", "second");
+        shop.h.step_wall_ms(2 * DAY_MS);
+        shop.h.advance_ms(1000);
+        shop.publish("key=a", "at once");
+        for offset in 3..40 {
+            shop.publish("key=b", "other");
+            shop.expect(&format!("CANCEL @t q {offset}"), "CANCELLED 1");
+        }
+        shop.expect("QUEUES @t", "… pending=0 …");
+        shop.h.step_wall_ms(-2 * DAY_MS);
+        if restarts {
+            shop.restart();
+        }
+        shop.expect("QUEUES @t", "… ready=1 … scheduled=2…");
+        shop.expect("RESERVE @t q 9 0 60000\nCONFIRM @t q 2", "MSG 2 at once | END 1 | CONFIRMED 1");
+        shop.expect("PROMOTE @t q 1", "PROMOTED 1");
+        shop.expect("RESERVE @t q 9 0 60000\nCONFIRM @t q 1", "MSG 1 second | END 1 | CONFIRMED 1");
+        shop.h.step_wall_ms(DAY_MS);
+        shop.h.advance_ms(1000);
+        shop.expect("RESERVE @t q 9 0 60000", "MSG 0 first | END 1");
+    }
+}
+
+#[test]
 fn p6_many_scheduled_messages_block_nothing_and_survive_the_segments_of_the_journal() {
     let mut shop = Shop::new(Config { pending_max: 2, journal_bytes: 4096, ..plain() });
     shop.expect("OPEN @t q start", "OPENED 0 new");

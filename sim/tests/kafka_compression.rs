@@ -233,9 +233,26 @@ fn p13_a_batch_that_unpacks_beyond_the_limit_is_refused_and_delays_nobody() {
         assert_eq!(result, Some(Err(MESSAGE_TOO_LARGE)), "{before}");
         assert!((8..1000).contains(&pongs), "{before}: {pongs}");
         let (fewer, result) = pongs_during(&mut tight, bomb);
-        assert!(result.is_none() && fewer < pongs, "{before}: it is cut off at its share, after {fewer}: {result:?}");
-        tight.h.advance_ms(60_000);
-        assert_eq!(reports(&tight.h, "CLIENT_OVER_MEMORY").len(), before + 1);
+        assert_eq!(result, Some(Err(MESSAGE_TOO_LARGE)), "{before}");
+        assert!(fewer < pongs, "{before}: it is refused at its share, and not after {fewer}");
     }
+    assert!(reports(&tight.h, "CLIENT_OVER_MEMORY").is_empty());
     roomy.expect("READ @t 0 1", "END 0");
+}
+
+#[test]
+fn p22_a_batch_is_stored_or_refused_whatever_memory_it_takes_to_unpack() {
+    let mut k = Kafka::new(Config { memory_bytes: 8 << 20, ..plain() });
+    k.expect("CREATE @t", "CREATED t");
+    let record = Record { value: Some(vec![b'x'; 10_000]), ..Record::default() };
+    for compression in GZIP..=ZSTD {
+        let mut results = Vec::new();
+        for count in [10, 70, 100, 150, 190, 210, 600] {
+            let plain = records::encode(&vec![record.clone(); count]);
+            let packed = plimsoll_sim::kafka::compression::compress(compression, &plain);
+            results.push(k.produce(T, &records::seal(ANYBODY, compression, count as i32, &packed)).err());
+        }
+        results.dedup();
+        assert_eq!(results, [None, Some(MESSAGE_TOO_LARGE)], "{compression}");
+    }
 }

@@ -92,36 +92,45 @@ fn p22_librdkafka_is_disconnected_if_its_announced_offsets_do_not_come() {
 }
 
 #[test]
-fn p22_if_that_connection_is_gone_those_of_librdkafka_are_closed_that_have_asked_nothing() {
-    silent_connections_are_closed_after(Kafka::restart);
-    silent_connections_are_closed_after(|k| k.h.disconnect(k.client));
+fn p22_if_that_connection_is_gone_only_the_client_that_asks_for_its_coordinator_is_woken() {
+    only_the_producer_is_woken_after(Kafka::restart);
+    only_the_producer_is_woken_after(|k| k.h.disconnect(k.client));
 }
 
-fn silent_connections_are_closed_after(loss: fn(&mut Kafka)) {
+/// Whether the current connection is told the coordinator of this transactional id.
+fn finds_coordinator(k: &mut Kafka, id: &str) -> bool {
+    let found = k.call("FindCoordinator", json!({"kind": 1, "keys": [id]}));
+    let error = found["coordinators"][0].int("error");
+    assert!([0, COORDINATOR_NOT_AVAILABLE].contains(&error), "{found}");
+    error == 0
+}
+
+fn only_the_producer_is_woken_after(loss: fn(&mut Kafka)) {
     let mut k = broker();
     let producer = k.txn_init("x");
     assert_eq!(error_in(&k.call("AddOffsetsToTxn", producer.add_offsets("g"))), 0);
     loss(&mut k);
+    connect_as(&mut k, "apache-kafka-java");
+    assert!(finds_coordinator(&mut k, "x"));
     connect_as(&mut k, "librdkafka");
     let silent = k.client;
     connect_as(&mut k, "librdkafka");
-    k.append(U, &one());
-    k.h.advance_ms(2000);
-    assert_eq!((k.h.is_connected(silent), k.h.is_connected(k.client)), (false, true));
+    assert!(finds_coordinator(&mut k, "other"));
+    let mut answers = Vec::new();
+    for _ in 0..6 {
+        answers.push(finds_coordinator(&mut k, "x"));
+        k.h.advance_ms(500);
+    }
+    assert_eq!(answers, [false, false, false, true, true, true]);
+    k.h.advance_ms(30_000);
+    assert!(k.h.is_connected(silent) && k.h.is_connected(k.client));
 
     assert_eq!(error_in(&k.call("TxnOffsetCommit", producer.commit_offset("g", T, 0))), 0);
-    connect_as(&mut k, "librdkafka");
-    k.h.advance_ms(10_000);
-    assert!(k.h.is_connected(k.client));
+    assert!(finds_coordinator(&mut k, "x"));
 }
 
 #[test]
 fn p22_that_goes_on_after_the_timeout_of_the_transaction_until_its_producer_is_back_or_minutes_have_passed() {
-    let is_silent_connection_closed = |k: &mut Kafka| {
-        connect_as(k, "librdkafka");
-        k.h.advance_ms(2000);
-        !k.h.is_connected(k.client)
-    };
     for comes_back in [true, false] {
         let mut k = broker();
         let producer = k.txn_init("x");
@@ -129,14 +138,14 @@ fn p22_that_goes_on_after_the_timeout_of_the_transaction_until_its_producer_is_b
         k.restart();
         k.h.advance_ms(61_000);
         assert_eq!(reports(&k.h, "TRANSACTION_ABORTED").len(), 1);
-        assert!(is_silent_connection_closed(&mut k));
+        connect_as(&mut k, "librdkafka");
+        assert!(!finds_coordinator(&mut k, "x"));
         if comes_back {
-            connect_as(&mut k, "librdkafka");
             assert_ne!(error_in(&k.call("TxnOffsetCommit", producer.commit_offset("g", T, 0))), 0);
         } else {
             k.h.advance_ms(300_000);
         }
-        assert!(!is_silent_connection_closed(&mut k));
+        assert!(finds_coordinator(&mut k, "x"));
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::common::{fail_while, is_log_write, plain, reports};
 use crate::kafka_client::Kafka;
+use plimsoll_core::config::Config;
 use plimsoll_core::effect::{Effect, IoErrorKind};
 
 const MINUTE: u64 = 60_000;
@@ -100,6 +101,111 @@ fn p27_runs_that_the_topic_refuses_are_reported_and_all_follow() {
     k.expect("ALTER @t max-message-bytes=default", "ALTERED …");
     k.h.advance_ms(2000);
     assert_eq!(runs(&mut k), ["11-14T22:14", "11-14T22:15", "11-14T22:16"]);
+}
+
+#[test]
+fn p27_runs_that_wait_outlast_restarts_and_those_of_the_downtime_do_not_join_them() {
+    for is_clean in [true, false] {
+        let mut k = with_schedule("* * * * *", "");
+        k.expect("ALTER @t max-message-bytes=1", "ALTERED …");
+        for _ in 0..2 {
+            k.h.advance_ms(2 * MINUTE);
+            if is_clean {
+                k.h.stop();
+            }
+            stays_down(&mut k, 10 * MINUTE as i64);
+        }
+        k.client = k.h.connect();
+        k.expect("ALTER @t max-message-bytes=default", "ALTERED …");
+        k.h.advance_ms(MINUTE);
+        let minutes = ["14", "15", "25", "26", "27", "37", "38"];
+        assert_eq!(runs(&mut k), minutes.map(|minute| format!("11-14T22:{minute}")));
+    }
+}
+
+#[test]
+fn p27_runs_that_waited_by_a_wrong_clock_do_not_end_the_schedule() {
+    let mut k = with_schedule("0 * * * *", "");
+    k.expect("ALTER @t max-message-bytes=1", "ALTERED …");
+    for days in [400, -400] {
+        k.h.step_wall_ms(days * 24 * HOUR as i64);
+        k.h.advance_ms(MINUTE);
+    }
+    k.expect("ALTER @t max-message-bytes=default", "ALTERED …");
+    k.h.advance_ms(HOUR);
+    assert_eq!(runs(&mut k), ["11-14T23:00"]);
+}
+
+#[test]
+fn p27_no_run_begins_beside_a_retry_of_a_failed_one() {
+    let mut k = with_schedule("* * * * *", "overlap=skip");
+    k.expect("OPEN @t q start retry-ms=100000 max-deliveries=2", "OPENED …");
+    k.h.advance_ms(MINUTE);
+    k.expect("RESERVE @t q 1 0 60000\nABORT @t q 0", "MSG 0 …ABORTED …");
+    k.h.advance_ms(2 * MINUTE);
+    k.expect("RESERVE @t q 1 0 60000\nABORT @t q 0", "MSG 0 …ABORTED …");
+    k.h.advance_ms(MINUTE);
+    k.expect("RESERVE @t q 1 0 60000\nREJECT @t q 1", "MSG 1 …");
+    k.expect("RETRY @t q all", "RETRIED 2");
+    for retry in [3, 2] {
+        k.h.advance_ms(2 * MINUTE);
+        k.restart();
+        k.expect("SCHEDULES", "SCHEDULE …problem=runs%20are%20skipped…job%200:2…");
+        k.expect("SCHEDULE @t s run", "ERR GROUP_BUSY …");
+        k.expect(&format!("CANCEL @t q {retry}"), "CANCELLED 1");
+    }
+    k.h.advance_ms(MINUTE);
+    assert_eq!(runs(&mut k), ["11-14T22:14", "11-14T22:17", "11-14T22:14", "11-14T22:17", "11-14T22:22"]);
+}
+
+const TOTAL_CAPACITY: u64 = 1 << 20;
+
+fn with_total_capacity() -> Kafka {
+    Kafka::new(Config { total_capacity_bytes: TOTAL_CAPACITY, ..plain() })
+}
+
+fn bytes_of_topics(k: &Kafka) -> u64 {
+    let is_segment = |path: &str| path.starts_with("topics/") && path.ends_with(".log") && !path.contains(".commit");
+    k.h.disk.files().into_iter().filter(|(path, _)| is_segment(path)).map(|(_, bytes)| bytes.len() as u64).sum()
+}
+
+#[test]
+fn p11_no_way_to_store_a_message_passes_the_total_capacity_and_consumers_go_on_there() {
+    let value = "x".repeat(20_000);
+    let publish = format!("PUB @t DURABLE {value}");
+    let ways = [
+        format!("TX DURABLE {}\n{publish}\n", publish.len() + 1),
+        publish,
+        "SCHEDULE @t yearly run".to_owned(),
+        format!("SCHEDULE @t s<number> set cron=@yearly value={value}"),
+    ];
+    for way in ways {
+        let mut k = with_total_capacity();
+        k.expect("ENABLE transactions\nCREATE @t\nPUB @t DURABLE job\nOPEN @t q start", "…CREATED t…OK …OPENED …");
+        k.expect(&format!("SCHEDULE @t yearly set cron=@yearly value={value}"), "SCHEDULE …");
+        let mut replies = (0..100).map(|number| k.line(&way.replace("<number>", &number.to_string())));
+        let refusal = replies.find(|reply| reply.starts_with("ERR ")).unwrap_or_default();
+        assert!(refusal.starts_with("ERR OVER_CAPACITY "), "{way:.30}: {refusal}");
+        assert!(bytes_of_topics(&k) <= TOTAL_CAPACITY, "{way:.30}");
+        k.expect("RESERVE @t q 1 0 60000\nCONFIRM @t q 0", "MSG 0 job…CONFIRMED 1");
+        k.expect("SCHEDULE @t yearly pause\nSCHEDULE @t yearly delete", "SCHEDULE …paused=yes…changed=yes…");
+        assert_eq!(k.commit(("t", 0), serde_json::json!({"offset": 1})), 0);
+    }
+}
+
+#[test]
+fn p27_the_notes_of_runs_do_not_fill_the_total_capacity() {
+    for overlap in ["allow", "skip"] {
+        let mut k = with_total_capacity();
+        k.expect("CREATE @t on-full=drop-oldest\nOPEN @t q start\nCREATE @other", "CREATED t…CREATED other");
+        let value = "x".repeat(20_000);
+        k.expect(&format!("SCHEDULE @t s set cron=*%20*%20*%20*%20* overlap={overlap} value={value}"), "SCHEDULE …");
+        for _ in 0..55 {
+            k.h.advance_ms(MINUTE);
+            assert!(bytes_of_topics(&k) <= TOTAL_CAPACITY, "{overlap}");
+        }
+        k.expect(&format!("PUB @other DURABLE {}", value.repeat(10)), "OK 0 …");
+    }
 }
 
 #[test]

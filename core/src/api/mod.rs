@@ -34,7 +34,7 @@ pub(crate) use data::kafka_topics::{
     AppendOptions, AppendResult, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, Node, OffsetQuery,
     ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
 };
-pub(crate) use data::kafka_transactions::{SuspectedProducer, TransactionPage, TransactionState, TransactionView};
+pub(crate) use data::kafka_transactions::{TransactionPage, TransactionState, TransactionView};
 pub(crate) use data::modern_groups::{
     AcknowledgeType, Acknowledgement, AcquireLimits, AcquiredJobs, HeartbeatResult, MemberAssignment, MemberDetails,
     MemberHeartbeat, QueueProgress, RecordChange, ResolvedTopics, SessionView, StoreWait, TopicAssignment,

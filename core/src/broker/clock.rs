@@ -19,8 +19,9 @@ pub(super) struct ClockWatch {
 }
 
 impl ClockWatch {
+    /// Returns whether the clock was set back.
     #[inline]
-    pub(super) fn look(&mut self, cx: &Context) {
+    pub(super) fn look(&mut self, cx: &Context) -> bool {
         let wall_ms = cx.io.now().wall_ms;
         let back_ms = self.latest_ms.map_or(0, |latest_ms| latest_ms.saturating_sub(wall_ms));
         if back_ms > CLOCK_SLACK_MS {
@@ -29,6 +30,7 @@ impl ClockWatch {
         if !(1..=CLOCK_SLACK_MS).contains(&back_ms) {
             self.latest_ms = Some(wall_ms);
         }
+        back_ms > CLOCK_SLACK_MS
     }
 
     /// The clock may have been corrected while no broker ran.

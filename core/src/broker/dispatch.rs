@@ -251,8 +251,7 @@ impl Broker {
                     || self.coordinator.has_jobs(partitions, id)
                     || maintenance.has_snapshot_for(id);
                 let suspect = sessions.take_suspect(cx, id).filter(|_| cx.is_serving());
-                let is_connected = |connection| sessions.caller(connection).is_some();
-                if suspect.is_some_and(|suspect| self.coordinator.awaits_offsets(cx, &suspect, is_connected)) {
+                if suspect.is_some_and(|suspect| self.coordinator.awaits_offsets(&suspect)) {
                     sessions.close(id);
                 }
                 sessions.check_deadlines(cx, id, is_working);

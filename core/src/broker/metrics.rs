@@ -137,7 +137,7 @@ fn histogram(histogram: &Histogram) -> Value {
     Value::Histogram(Box::new(histogram.clone()))
 }
 
-fn broker_rows<'a>() -> [MetricRow<OfBroker<'a>>; 26] {
+fn broker_rows<'a>() -> [MetricRow<OfBroker<'a>>; 27] {
     [
         row("connections", Gauge, "Clients that are connected", |of| number(of.connections)),
         row("connections_total", Counter, "Clients that have connected", |of| number(of.connections_total)),
@@ -172,6 +172,7 @@ fn broker_rows<'a>() -> [MetricRow<OfBroker<'a>>; 26] {
             "Producers and text ids that a partition has forgotten because memory was short",
             |of| number(of.cx.statistics.forgotten_producers),
         ),
+        row("memory_bytes", Gauge, "How much of --memory is in use, with caches", |of| number(of.cx.memory.used())),
         row("evicted_clients_total", Counter, "Clients that were disconnected because memory was short", |of| {
             number(of.cx.statistics.evicted_clients)
         }),
@@ -258,7 +259,7 @@ static TRANSACTION: [MetricRow<u64>; 1] = [row(
     |age_ms| Value::Number(Decimal::ms(*age_ms)),
 )];
 
-static COPY: [MetricRow<CopyStatus>; 4] = [
+static COPY: [MetricRow<CopyStatus>; 5] = [
     row("complete", Gauge, "1 if the copy has everything and REPLICATED waits for it, else 0", |of| {
         number(of.is_complete)
     }),
@@ -268,6 +269,9 @@ static COPY: [MetricRow<CopyStatus>; 4] = [
     }),
     row("left_out", Gauge, "1 if the broker was started without the copy, can't use it or has lost it, else 0", |of| {
         number(of.is_left_out)
+    }),
+    row("refuses_deletions", Gauge, "1 if the copy is a store that grows because it refuses deletions, else 0", |of| {
+        number(of.refuses_deletions)
     }),
 ];
 

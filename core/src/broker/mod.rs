@@ -178,6 +178,14 @@ impl Broker {
         }
     }
 
+    /// Says why a store refuses to delete its old objects, or with `None` that it deletes them again. Call this only
+    /// after `READY`, and pass an [`Event::Wake`] next.
+    pub fn set_deletion_refusal(&mut self, store: CopyId, reason: Option<&str>) {
+        if let Some(replication) = &mut self.replication {
+            replication.set_deletion_refusal(&self.cx, store, reason);
+        }
+    }
+
     /// Says that the backend has forced a file of its own accord, to close its descriptor, and that this has failed.
     /// `copy`: only after `READY`, or for a standby. Pass an [`Event::Wake`] next.
     pub fn force_failed(&mut self, copy: Option<CopyId>, path: &str, error: &IoError) {
@@ -329,7 +337,10 @@ impl Broker {
 
     fn handle_one(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
         self.cx.io.set_now(now);
-        self.clock.look(&self.cx);
+        if self.clock.look(&self.cx) && self.cx.is_serving() {
+            self.partitions.all_mut().for_each(|partition| partition.clock_set_back(&mut self.cx));
+            self.dispatch();
+        }
         self.apply(event);
         self.dispatch();
         if self.replication.is_some() || self.cx.io.next_deadline().is_some() {

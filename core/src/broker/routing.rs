@@ -6,9 +6,9 @@ use super::partitioned::{self};
 use super::waits::ParkedOperation;
 use super::{Broker, capacity, superseded};
 use crate::api::{
-    BrokerCommand, GroupCommand, KafkaTopicCommand, Level, LogCommand, OperationId, PartitionCommand, PartitionLabel,
-    Publish, QueueCommand, Reply, Request, ScheduleCommand, ShareCommand, TopicCommand, TopicPartition, TopicRef,
-    Transaction, command, name_of,
+    BrokerCommand, GroupCommand, JobsCommand, KafkaTopicCommand, Level, LogCommand, OperationId, PartitionCommand,
+    PartitionLabel, Publish, QueueCommand, Reply, Request, ScheduleCommand, ShareCommand, TopicCommand, TopicPartition,
+    TopicRef, Transaction, command, name_of,
 };
 use crate::commit_log::TransactionNotBegun;
 use crate::context::Context;
@@ -121,6 +121,12 @@ impl Broker {
             }
             Request::Jobs { topic, command } => {
                 let name = name_of(topic);
+                if let JobsCommand::Republish { publish } = &**command
+                    && let Some(result) = self.scheduling().retry_run(op, name, publish)
+                {
+                    return result;
+                }
+                let Broker { cx, partitions, .. } = self;
                 let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
                 let (id, result) = (partition.id(), partition.run_for_jobs(cx, op, command));
                 result.or_else(|why| not_published(cx, partitions, id, why))

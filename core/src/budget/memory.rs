@@ -104,6 +104,12 @@ impl Memory {
         self.0.limits[MemoryCategory::Clients as usize].update(|limit| limit - for_gateway);
     }
 
+    /// The most that one client can use: the share of all without a gateway, less an eighth for quiet connections.
+    pub(crate) fn client_bytes_max(&self) -> Option<u64> {
+        let share = self.0.budget.get() / 4 * USES[MemoryCategory::Clients as usize].0;
+        (share > 0).then_some(share - share / 8)
+    }
+
     #[inline]
     pub(crate) fn set_gateway_bytes(&self, bytes: u64) {
         if self.0.gateway_bytes.replace(bytes) != bytes {

@@ -31,7 +31,7 @@ impl CommitLog {
         };
         let (job_bytes, note_bytes) = (frame_bytes(job), frame_bytes(note));
         check_space(cx, topic, topic.find_space_for_run(job_bytes))?;
-        if let Some(over) = topic.over_total_by(topic.growth(job_bytes)) {
+        if let Some(over) = topic.over_total_by(topic.growth(job_bytes) + schedules.growth(note_bytes)) {
             return Err(TransactionNotBegun::OverTotal(topic.clone(), over));
         }
         check_space(cx, schedules, schedules.find_space_for_run(note_bytes))?;

@@ -212,8 +212,12 @@ async fn ask_store(
 ) -> Result<Option<Membership>, ChoiceError> {
     let Some(store) = &configured.store else { return Ok(None) };
     let id = CopyId(configured.directories.len() as u32);
-    let there = store::look(&io.on_copy(id)).await;
     let has_messages = found.iter().any(|found| found.data().is_some());
+    // A store that hangs would hold up the start. Nothing counts as replicated before the claim, which asks it again.
+    if has_messages && pair.is_some_and(|pair| pair.known().serves_without_store) {
+        return Ok(None);
+    }
+    let there = store::look(&io.on_copy(id)).await;
     if has_messages {
         return Ok(there.unwrap_or_default());
     }

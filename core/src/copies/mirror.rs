@@ -73,6 +73,8 @@ pub(crate) struct StoreKnowledge {
     pub(crate) relay_end: Option<RelayEnd>,
     /// The last takeover was refused, because this machine lacks the relay log that the store names.
     pub(crate) lacks_relay_log: bool,
+    /// This machine has decided to serve without an answer from the store, because the other one is its standby.
+    pub(crate) serves_without_store: bool,
 }
 
 /// A state that the store is known to have reached.

@@ -146,6 +146,8 @@ pub(crate) struct Copy {
     in_flight: EffectsInFlight,
     /// The copy is a store that does not answer, and the broker has reported that (`COPY_SILENT`).
     is_silent: bool,
+    /// The copy is a store that refuses deletions, so it grows.
+    pub(crate) refuses_deletions: bool,
     pause_ns: u64,
     /// Why the copy was last lost. Cleared when it becomes a member again. The broker retries many times, but reports a
     /// repeated reason only once.
@@ -195,6 +197,7 @@ pub(crate) struct CopyStatus {
     /// The copy is omitted, is unusable, or was lost and is not a member again yet.
     pub(crate) is_left_out: bool,
     pub(crate) is_complete: bool,
+    pub(crate) refuses_deletions: bool,
     pub(crate) behind_bytes: u64,
     pub(crate) behind_ns: u64,
 }
@@ -371,6 +374,7 @@ impl Copies {
                 holds_names: false,
                 in_flight: EffectsInFlight::default(),
                 is_silent: false,
+                refuses_deletions: false,
                 pause_ns: RETRY_NS,
                 lost_because: String::new(),
                 is_claimed: false,
@@ -914,6 +918,7 @@ impl Copies {
         let of = |copy: &Copy| CopyStatus {
             is_left_out: copy.state == CopyState::Unusable || !copy.lost_because.is_empty(),
             is_complete: copy.state == CopyState::Member,
+            refuses_deletions: copy.refuses_deletions,
             behind_bytes: copy.follower.as_ref().map_or(0, Follower::waiting_bytes),
             behind_ns: now_ns - copy.follower.as_ref().and_then(Follower::oldest_ns).unwrap_or(now_ns),
         };

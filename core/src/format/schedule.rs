@@ -2,18 +2,26 @@
 //! value is a line of `name=value` words, and then the value of the job. A null value removes the schedule.
 //!
 //! Each run stores the whole schedule again, so the latest message of a key is all that counts.
+//!
+//! Two lists are headers of the message, with commas between their items.
 
-use super::message::{Batch, Head, Nulls};
+use super::message::{Batch, Head, Message, Nulls};
 use super::{names, percent};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 /// The header of a run that has the name of its schedule.
 pub(crate) const NAME_HEADER: &str = "plimsoll-schedule";
 /// The header that has the time for which it was scheduled, in UTC.
 pub(crate) const TIME_HEADER: &str = "plimsoll-schedule-time";
+
+/// The header with [`Schedule::waiting`]. An item is `<first>..<last>`.
+const WAITING_HEADER: &[u8] = b"waiting";
+/// The header with [`Schedule::retries`]. An item is `<partition>:<first>..<end>`.
+const RETRIES_HEADER: &[u8] = b"retries";
 
 /// Both names are escaped.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -50,6 +58,24 @@ pub(crate) struct Schedule {
     pub(crate) job: Option<(u32, u64)>,
     /// How many runs were left out since that job.
     pub(crate) skipped: u64,
+    /// The runs that became due while a broker served, and that it could not publish. The oldest come first.
+    pub(crate) waiting: Vec<RunTimes>,
+    /// With `skips_overlap`: the jobs that repeat its failed runs, and may be unfinished.
+    pub(crate) retries: Vec<RetriedJobs>,
+}
+
+/// The times of two runs, which stand for them and for all runs between them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct RunTimes {
+    pub(crate) first_ms: i64,
+    pub(crate) last_ms: i64,
+}
+
+/// Consecutive jobs in one partition.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct RetriedJobs {
+    pub(crate) partition: u32,
+    pub(crate) offsets: Range<u64>,
 }
 
 impl ScheduleKey {
@@ -63,7 +89,9 @@ impl ScheduleKey {
     pub(crate) fn message(&self, schedule: Option<&Schedule>) -> Batch {
         let (key, value) =
             (format!("{} {}", self.topic, self.name), schedule.map(Schedule::render).unwrap_or_default());
-        let (head, mut batch) = (Head { key: Some(key.as_bytes()), ..Head::default() }, Batch::default());
+        let headers = schedule.map(Schedule::headers).unwrap_or_default();
+        let head = Head { key: Some(key.as_bytes()), headers: &headers, ..Head::default() };
+        let mut batch = Batch::default();
         let nulls = Nulls { value: schedule.is_none(), ..Nulls::NONE };
         batch.push_with_nulls(&head, &nulls, value.len(), |out| out.extend_from_slice(&value));
         batch
@@ -122,8 +150,39 @@ impl Schedule {
         out
     }
 
+    fn headers(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
+        let waiting = self.waiting.iter().map(|runs| format!("{}..{}", runs.first_ms, runs.last_ms));
+        let retries = self.retries.iter().map(|jobs| format!("{}:{:?}", jobs.partition, jobs.offsets));
+        let mut headers = Vec::new();
+        for (name, items) in [(WAITING_HEADER, Vec::from_iter(waiting)), (RETRIES_HEADER, Vec::from_iter(retries))] {
+            if !items.is_empty() {
+                headers.push((name.to_vec(), items.join(",").into_bytes()));
+            }
+        }
+        headers
+    }
+
     /// `None`: this version has not written it.
-    pub(crate) fn parse(stored: &[u8]) -> Option<Schedule> {
+    pub(crate) fn parse(message: &Message<'_>) -> Option<Schedule> {
+        let mut schedule = Schedule::parse_value(message.value)?;
+        for (name, items) in message.headers() {
+            for item in str::from_utf8(items).ok()?.split(',') {
+                let (from, to) = item.split_once("..")?;
+                if name == WAITING_HEADER {
+                    schedule.waiting.push(RunTimes { first_ms: from.parse().ok()?, last_ms: to.parse().ok()? });
+                } else if name == RETRIES_HEADER {
+                    let (partition, first) = from.split_once(':')?;
+                    let offsets = first.parse().ok()?..to.parse().ok()?;
+                    schedule.retries.push(RetriedJobs { partition: partition.parse().ok()?, offsets });
+                } else {
+                    return None;
+                }
+            }
+        }
+        Some(schedule)
+    }
+
+    fn parse_value(stored: &[u8]) -> Option<Schedule> {
         let line_end = memchr::memchr(b'\n', stored)?;
         let mut definition = ScheduleDefinition { value: stored[line_end + 1..].into(), ..Default::default() };
         let mut schedule = Schedule::default();
@@ -175,10 +234,15 @@ mod tests {
             (key, headers, value) in any::<(Option<Vec<u8>>, Vec<(Vec<u8>, Vec<u8>)>, Vec<u8>)>(),
             (topic_number, is_paused, after_ms) in any::<(u64, bool, i64)>(),
             (last_ms, job, skipped) in any::<(Option<i64>, Option<(u32, u64)>, u64)>(),
+            (waiting, retries) in any::<(Vec<(i64, i64)>, Vec<(u32, Range<u64>)>)>(),
         ) {
             let definition = Rc::new(ScheduleDefinition { cron, zone, skips_overlap, priority, key, headers, value });
-            let schedule = Schedule { topic_number, definition, is_paused, after_ms, last_ms, job, skipped };
-            prop_assert_eq!(Schedule::parse(&schedule.render()), Some(schedule));
+            let waiting = waiting.into_iter().map(|(first_ms, last_ms)| RunTimes { first_ms, last_ms }).collect();
+            let retries = retries.into_iter().map(|(partition, offsets)| RetriedJobs { partition, offsets }).collect();
+            let schedule =
+                Schedule { topic_number, definition, is_paused, after_ms, last_ms, job, skipped, waiting, retries };
+            let stored = ScheduleKey { topic: "t".into(), name: "s".into() }.message(Some(&schedule));
+            prop_assert_eq!(Schedule::parse(&stored.messages().next().unwrap()), Some(schedule));
         }
     }
 }

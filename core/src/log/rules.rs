@@ -66,7 +66,11 @@ impl Rules {
             layout::COMMIT_LOG => Rules::of_commit_log(config),
             layout::KAFKA_COMMITS | layout::KAFKA_ACCESS | layout::SCHEDULES => {
                 // Commits may exceed the total capacity as a journal may, and only closed segments are compacted.
-                let segment_bytes = config.segment_bytes.min(config.journal_bytes);
+                let mut segment_bytes = config.segment_bytes.min(config.journal_bytes);
+                if config.total_capacity_bytes > 0 {
+                    // Replaced messages must not fill a small capacity, because no client can remove them.
+                    segment_bytes = segment_bytes.min((config.total_capacity_bytes / 16).max(4 << 10));
+                }
                 Rules { segment_bytes, message_bytes_max: 0, ..Rules::of_topic(policy, own, config) }
             }
             _ => Rules::of_topic(policy, own, config),

@@ -540,6 +540,16 @@ impl Replication {
 
     // ---- changes of the copies ----
 
+    /// A store goes on counting while it refuses deletions, because it has all messages.
+    pub(crate) fn set_deletion_refusal(&mut self, cx: &Context, id: CopyId, reason: Option<&str>) {
+        let mut copies = self.copies.borrow_mut();
+        let store = copies.get_mut(id);
+        store.refuses_deletions = reason.is_some();
+        if let Some(reason) = reason {
+            report_copy(cx, "COPY_GROWS", &store.name, &format!("old objects can't be deleted: {reason}"));
+        }
+    }
+
     pub(crate) fn failed(&mut self, cx: &mut Context, partitions: &Partitions, id: CopyId, error: &IoError) {
         if error.kind != IoErrorKind::Superseded {
             return self.lose(cx, id, &error.to_string());

@@ -459,6 +459,12 @@ impl Partition {
         }
     }
 
+    /// Jobs that were due by the wrong clock wait for their times again.
+    #[cold]
+    pub(crate) fn clock_set_back(&mut self, cx: &mut Context) {
+        self.queues.all_mut().for_each(|queue| queue.advance(cx, &self.topic));
+    }
+
     pub(crate) fn holds_timer(&mut self, cx: &mut Context) {
         self.groups.free_idle(cx, &self.topic);
     }

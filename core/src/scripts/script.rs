@@ -6,6 +6,7 @@
 use crate::acl::RequiredAcls;
 use crate::api::change::{self, UnreplicatedReply};
 use crate::api::{Command, PartitionLabel, Reply, Request};
+use crate::budget::memory::{Memory, MemoryCategory};
 use crate::error::{ErrorKind, RequestError};
 use crate::event::Now;
 use crate::io::compute::{self, ComputeRoom, Prepared};
@@ -16,7 +17,7 @@ use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 use core::fmt;
 use core::future::poll_fn;
-use core::pin::Pin;
+use core::pin::{Pin, pin};
 use core::task::{Context, Poll, Waker};
 
 /// Makes the requests of one command, and writes its reply.
@@ -86,6 +87,7 @@ struct ScriptExchange {
     now: Cell<Now>,
     compute_room: Cell<ComputeRoom>,
     share_of_clients: Cell<u64>,
+    bytes_max: Cell<Option<u64>>,
     label: Cell<Option<PartitionLabel>>,
     bytes: Cell<u64>,
     delays_stop: Cell<bool>,
@@ -166,6 +168,21 @@ impl Client {
     /// The memory that all clients may take together.
     pub(crate) fn share_of_clients(&self) -> u64 {
         self.0.share_of_clients.get()
+    }
+
+    /// Runs a part of the script that only computes, and drops it when it would get its client disconnected however
+    /// little the others use. The error is that limit for its memory.
+    pub(crate) async fn within_memory<T>(&self, part: impl Future<Output = T>) -> Result<T, u64> {
+        let (mut part, bytes_before, bytes_max) = (pin!(part), self.0.bytes.get(), self.0.bytes_max.get());
+        let result = poll_fn(|context| match part.as_mut().poll(context) {
+            Poll::Pending if bytes_max.is_some_and(|max| self.0.bytes.get() > max) => Poll::Ready(None),
+            other => other.map(Some),
+        });
+        result.await.ok_or_else(|| {
+            self.0.step.set(None);
+            self.0.bytes.set(bytes_before);
+            bytes_max.unwrap_or_default()
+        })
     }
 
     /// What [`Client::compute`] can take before the next `await`.
@@ -268,9 +285,10 @@ impl Script {
         self
     }
 
-    /// See [`Client::share_of_clients`].
-    pub(crate) fn within(self, share_of_clients: u64) -> Script {
-        self.client.0.share_of_clients.set(share_of_clients);
+    /// See [`Client::share_of_clients`] and [`Client::within_memory`].
+    pub(crate) fn within(self, memory: &Memory) -> Script {
+        self.client.0.share_of_clients.set(memory.limit(MemoryCategory::Clients));
+        self.client.0.bytes_max.set(memory.client_bytes_max());
         self
     }
 

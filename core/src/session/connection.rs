@@ -4,7 +4,7 @@ use super::replies::Replies;
 use super::scripts::{self, Scripts};
 use crate::access::Identity;
 use crate::acl::RequiredAcls;
-use crate::api::{FanOut, Input, Level, OperationId, Request, SuspectedProducer};
+use crate::api::{FanOut, Input, Level, OperationId, Request};
 use crate::budget::account::Reservation;
 use crate::budget::memory::MemoryCategory;
 use crate::config::{Config, XaddLevel};
@@ -21,6 +21,7 @@ use crate::wire::{Codec, Form, Next, RequestLimits, Traits, UnservedRequest, cod
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::mem;
@@ -31,7 +32,7 @@ const INPUT_BYTES_MAX: usize = 64 << 10;
 /// The most bytes of a request from a client that has not signed in (P13). A name and a password are much shorter.
 const BEFORE_SIGN_IN_BYTES_MAX: u64 = 16 << 10;
 
-/// After so long without a request a [`SuspectedProducer`] is looked at. librdkafka asks at most once a second.
+/// After so long without a request a producer that has announced offsets may hang. librdkafka asks at most once a second.
 const SUSPECT_MS: u64 = 2_000;
 
 /// The memory for a client that has sent nothing.
@@ -606,7 +607,7 @@ impl Session {
     }
 
     /// Returns each only once, and only after the client has been quiet.
-    pub(super) fn take_suspect(&mut self, now: Instant) -> Option<SuspectedProducer> {
+    pub(super) fn take_suspect(&mut self, now: Instant) -> Option<Arc<str>> {
         let is_due = self.suspected_at().is_some_and(|at| at <= now) && !self.is_waiting_for_replies();
         self.codec.as_mut().filter(|_| is_due)?.take_suspect()
     }

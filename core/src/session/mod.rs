@@ -35,7 +35,7 @@ pub use inheritance::InheritedClients;
 
 use crate::access::{self, Identity, Users};
 use crate::addresses::Reached;
-use crate::api::{OperationId, Reply, Request, SessionCommand, SuspectedProducer};
+use crate::api::{OperationId, Reply, Request, SessionCommand};
 use crate::budget::memory::MemoryCategory;
 use crate::context::limits::Limit;
 use crate::context::{Context, Phase};
@@ -52,6 +52,7 @@ use crate::wire::codec_for;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use audit::UnreportedRefusals;
 use bytes::Bytes;
@@ -583,7 +584,7 @@ impl Sessions {
     }
 
     /// Call this before [`Sessions::check_deadlines`].
-    pub(crate) fn take_suspect(&mut self, cx: &Context, id: ConnectionId) -> Option<SuspectedProducer> {
+    pub(crate) fn take_suspect(&mut self, cx: &Context, id: ConnectionId) -> Option<Arc<str>> {
         self.by_id.get_mut(&id)?.take_suspect(cx.now())
     }
 

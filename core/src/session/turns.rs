@@ -2,7 +2,6 @@
 
 use super::connection::Session;
 use crate::api::{BrokerCommand, KafkaTopicCommand, OperationId, Request, SessionCommand};
-use crate::budget::memory::MemoryCategory;
 use crate::budget::meter;
 use crate::context::{Context, Phase};
 use crate::effect::ConnectionId;
@@ -141,9 +140,7 @@ impl Turn {
             Next::InForm(_, form) => session.open(Some(form.clone())),
             Next::Script(_) => {
                 if let Next::Script(script) = mem::replace(&mut self.next, Next::NeedMore) {
-                    session.open_script(
-                        script.holding_changes(cx.holds_changes()).within(cx.memory.limit(MemoryCategory::Clients)),
-                    );
+                    session.open_script(script.holding_changes(cx.holds_changes()).within(&cx.memory));
                 }
                 return NextInput::Answered;
             }

@@ -13,11 +13,12 @@ mod tests;
 pub(crate) use features::Features;
 pub(crate) use kafka::{count_forwardable, count_responses};
 
-use crate::api::{Input, Level, Reply, Request, SuspectedProducer};
+use crate::api::{Input, Level, Reply, Request};
 use crate::effect::ConnectionId;
 use crate::error::RequestError;
 use crate::scripts::Script;
 use alloc::boxed::Box;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use kafka::KafkaCodec;
 use line::LineCodec;
@@ -90,8 +91,8 @@ pub(crate) trait Codec {
         false
     }
 
-    /// Call this when the client has been quiet for a while.
-    fn take_suspect(&mut self) -> Option<SuspectedProducer> {
+    /// The transactional id for which a client that may hang has announced offsets. Call this when it has been quiet.
+    fn take_suspect(&mut self) -> Option<Arc<str>> {
         None
     }
 

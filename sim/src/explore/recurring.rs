@@ -90,7 +90,9 @@ impl World {
         self.summer_time_changes_no_count(operator)?;
         self.runs_wait_for_their_queue(operator)?;
         self.set_back_clock_repeats_no_run()?;
-        self.only_latest_run_follows_downtime()
+        self.only_latest_run_follows_downtime()?;
+        self.waiting_runs_outlast_a_crash()?;
+        self.no_run_begins_beside_a_retry()
     }
 
     /// On the last Sunday of March Berlin's clocks lack 02:30, and in October they show it twice.
@@ -155,5 +157,50 @@ impl World {
             [(_, time_ms)] if time_ms > up_ms - PERIOD_MS => Ok(()),
             _ => fail(PROMISE, format!("no broker served from {down_ms} to {up_ms}, and the runs are {missed:?}")),
         }
+    }
+
+    fn waiting_runs_outlast_a_crash(&mut self) -> Flow {
+        let operator = self.machine.connect();
+        self.must_answer(
+            PROMISE,
+            operator,
+            &format!("SCHEDULE @watched often set {EVERY_SECOND} value=x"),
+            "SCHEDULE ",
+        )?;
+        self.must_answer("P3", operator, "ALTER @watched max-message-bytes=1", "ALTERED")?;
+        let first_ms = self.machine.now.wall_ms / PERIOD_MS * PERIOD_MS + PERIOD_MS;
+        self.wait(3100)?;
+        self.crash(Hazard::Kill);
+        self.machine.wait(2000 * MILLIS);
+        self.serve()?;
+        let operator = self.machine.connect();
+        self.must_answer("P3", operator, "ALTER @watched max-message-bytes=default", "ALTERED")?;
+        self.eventually(|world| {
+            let times =
+                Vec::from_iter(schedules::runs("watched", world.disk()).into_iter().map(|(_, time_ms)| time_ms));
+            let has_both = times.contains(&first_ms) && times.contains(&(first_ms + PERIOD_MS));
+            Ok((!has_both).then(|| format!("runs have waited from {first_ms} on, and the runs are {times:?}")))
+        })?;
+        self.must_answer(PROMISE, operator, "SCHEDULE @watched often delete", "SCHEDULE ")
+    }
+
+    fn no_run_begins_beside_a_retry(&mut self) -> Flow {
+        let operator = self.machine.connect();
+        let set = format!("SCHEDULE @retried often set {EVERY_SECOND} overlap=skip value=x");
+        for (request, reply) in [
+            (&*format!("CREATE @retried {KEEPS_ALL}"), "CREATED"),
+            ("OPEN @retried work start", "OPENED"),
+            (&set, "SCHEDULE "),
+            ("RESERVE @retried work 9 3000 2000", "MSG 0 x\nEND 1"),
+            ("SCHEDULE @retried often pause", "SCHEDULE "),
+            ("REJECT @retried work 0", "REJECTED"),
+            ("RETRY @retried work all", "RETRIED 1"),
+            ("SCHEDULE @retried often resume", "SCHEDULE "),
+        ] {
+            self.must_answer("P15", operator, request, reply)?;
+        }
+        self.wait(2100)?;
+        self.must_answer(PROMISE, operator, "RESERVE @retried work 9 0 2000", "MSG 1 x\nEND 1")?;
+        self.must_answer(PROMISE, operator, "SCHEDULE @retried often delete", "SCHEDULE ")
     }
 }

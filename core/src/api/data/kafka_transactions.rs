@@ -42,15 +42,3 @@ pub(crate) struct TransactionPage {
     /// `None`: this is the last page.
     pub(crate) next: Option<Arc<str>>,
 }
-
-/// A connection of librdkafka whose producer may hang (<https://github.com/confluentinc/librdkafka/issues/5511>).
-///
-/// After a restart or a takeover it can wait, with the offsets of a transaction, for a coordinator that it has itself
-/// forgotten. It looks again only when one of its connections changes. So the broker closes one if offsets are overdue.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum SuspectedProducer {
-    /// It has announced offsets for this transactional id.
-    Named(Arc<str>),
-    /// It has asked nothing yet, so it may have announced them on a connection that is gone.
-    Unnamed,
-}

@@ -17,6 +17,9 @@ commands! {
     /// Does nothing but check the right.
     AuthorizeId verb "PUB", needs None;
 
+    /// A client that may be librdkafka asks for the coordinator. Fails as during the load while that wakes it.
+    FindCoordinator verb "PUB", needs None;
+
     /// Aborts the open transaction, and fences all earlier producers.
     Init {
         timeout_ms: i32,

@@ -1,10 +1,10 @@
 //! SCHEDULE: sets, pauses, resumes, runs and deletes a schedule.
 
-use super::runs::{SCHEDULE_WORK, blocking_queue, job_of};
+use super::overlap::blocking_job;
+use super::runs::{SCHEDULE_WORK, job_of};
 use super::table::{AT_ONCE, memory_of};
-use super::{Scheduling, has_lost_topic};
+use super::{Scheduling, has_lost_topic, schedule_message};
 use crate::api::{Level, PartitionLabel, Reply, ScheduleCommand, ScheduleView};
-use crate::broker::capacity;
 use crate::budget::meter;
 use crate::budget::reserve::StateGrowth;
 use crate::commit_log::TransactionNotBegun;
@@ -14,10 +14,12 @@ use crate::format::layout::SCHEDULES;
 use crate::format::schedule::{Schedule, ScheduleDefinition, ScheduleKey};
 use crate::io::LogKey;
 use crate::log::LogHandle;
+use crate::log::admit::frame_bytes;
 use crate::log::commit::PendingReply;
 use crate::operation::{HandlerOutcome, HandlerResult, Operation, Output, WakeCondition};
 use crate::recurrence;
 use crate::session::audit_schedule;
+use crate::units::Offset;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -59,13 +61,7 @@ impl Scheduling<'_> {
             (ScheduleCommand::DeleteSchedule, Some(_)) => self.delete(op, key),
         };
         self.set_timer();
-        result.or_else(|not_begun| match not_begun {
-            TransactionNotBegun::Refused(error) => Err(error),
-            TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
-            TransactionNotBegun::OverTotal(log, over) => {
-                capacity::free_space_for_publish(self.cx, self.partitions, &log, &over)
-            }
-        })
+        result.or_else(|not_begun| self.wait_or_refuse(not_begun))
     }
 
     /// Called when a step of this log has found the disk full. Without reserved space a change learns that only from
@@ -114,10 +110,11 @@ impl Scheduling<'_> {
             {
                 Schedule { definition, ..before.clone() }
             }
-            Some(before) => Schedule { definition, after_ms: now_ms, ..before.clone() },
+            Some(before) => Schedule { definition, after_ms: now_ms, waiting: Vec::new(), ..before.clone() },
             None => Schedule { topic_number, definition, after_ms: now_ms, ..Schedule::default() },
         };
         self.check_room(key, &schedule, before.as_ref())?;
+        self.check_total_capacity(key, &schedule, before.as_ref())?;
         self.schedules.changed_until = self.store(key, Some(&schedule))?;
         audit_schedule(self.cx, &op.caller, "SCHEDULE_SET", key, Some(&schedule.definition));
         self.schedules.table.insert(key, schedule);
@@ -172,6 +169,24 @@ impl Scheduling<'_> {
         self.cx.memory.admit(growth).map(drop)
     }
 
+    /// A schedule stores a client's message, so it needs room as a publish does. One that does not grow needs none,
+    /// because compaction removes what it replaces.
+    fn check_total_capacity(
+        &mut self,
+        key: &ScheduleKey,
+        schedule: &Schedule,
+        before: Option<&Schedule>,
+    ) -> Result<(), TransactionNotBegun> {
+        if before.is_some_and(|before| schedule.definition.message_bytes() <= before.definition.message_bytes()) {
+            return Ok(());
+        }
+        let log = self.log()?;
+        match log.over_total_by(log.growth(frame_bytes(&schedule_message(key, Some(schedule))))) {
+            Some(over) => Err(TransactionNotBegun::OverTotal(log, over)),
+            None => Ok(()),
+        }
+    }
+
     fn pause(
         &mut self,
         op: &Operation,
@@ -182,7 +197,7 @@ impl Scheduling<'_> {
         if before.is_paused == pauses {
             return Ok(self.reply(op, key, false));
         }
-        let schedule = Schedule { is_paused: pauses, after_ms: self.now_ms(), ..before };
+        let schedule = Schedule { is_paused: pauses, after_ms: self.now_ms(), waiting: Vec::new(), ..before };
         self.schedules.changed_until = self.store(key, Some(&schedule))?;
         audit_schedule(self.cx, &op.caller, if pauses { "SCHEDULE_PAUSED" } else { "SCHEDULE_RESUMED" }, key, None);
         self.schedules.table.entry(key).update(schedule);
@@ -205,12 +220,12 @@ impl Scheduling<'_> {
         key: &ScheduleKey,
         before: Schedule,
     ) -> Result<HandlerOutcome, TransactionNotBegun> {
-        // The schedule remembers only its latest job, so later runs would overlap the earlier one too.
-        if let Some(queue) = blocking_queue(self.partitions, key, &before) {
+        // The schedule remembers only its latest run, so later runs would overlap the earlier one too.
+        if let Some(job) = blocking_job(self.partitions, key, &before) {
             let message = format!(
-                "schedule {} skips overlaps, and work queue {queue} has not finished its last job; wait for that, or \
+                "schedule {} skips overlaps, and work queue {} has not finished its last job; wait for that, or \
                  publish the job yourself",
-                key.name
+                key.name, job.queue
             );
             return Err(RequestError::new(Code::GroupBusy, message).into());
         }
@@ -221,10 +236,19 @@ impl Scheduling<'_> {
         if op.knows_partitions && partition.count() > 1 {
             self.cx.outbox.push(op.id, Output::Label(PartitionLabel::Index(partition.index())));
         }
-        let requested = self.cx.default_level();
+        Ok(self.answer_as_publish(op, partition.log(), offset, self.cx.default_level()))
+    }
+
+    pub(super) fn answer_as_publish(
+        &self,
+        op: &Operation,
+        log: &LogHandle,
+        offset: Offset,
+        requested: Level,
+    ) -> HandlerOutcome {
         let reply = PendingReply::Published { batch: None, since: op.received, requested };
-        partition.log().wait(self.cx.awaited_level(requested), offset, op.id, reply);
-        Ok(HandlerOutcome::Pending)
+        log.wait(self.cx.awaited_level(requested), offset, op.id, reply);
+        HandlerOutcome::Pending
     }
 
     fn reply(&mut self, op: &Operation, key: &ScheduleKey, is_changed: bool) -> HandlerOutcome {

@@ -1,6 +1,7 @@
 //! What SCHEDULES and METRICS tell of schedules.
 
-use super::runs::{SCHEDULE_WORK, blocking_queue};
+use super::overlap::blocking_job;
+use super::runs::SCHEDULE_WORK;
 use super::table::{ScheduleEntry, first_key_of};
 use super::{Schedules, Scheduling, has_lost_topic};
 use crate::access::Right;
@@ -105,9 +106,9 @@ impl Scheduling<'_> {
             next.extend(times.take(NEXT_RUNS).map(|time_ms| (time_ms, recurrence.show(time_ms))));
         }
         let problem = delay_of(entry, now_ms).or_else(|| {
-            let queue = blocking_queue(self.partitions, key, &schedule).filter(|_| schedule.skipped > 0)?;
-            let ((index, offset), queue) = (schedule.job?, names::unescape(&queue));
-            Some(format!("runs are skipped until work queue {queue} has finished job {index}:{offset}"))
+            let job = blocking_job(self.partitions, key, &schedule).filter(|_| schedule.skipped > 0)?;
+            let queue = names::unescape(&job.queue);
+            Some(format!("runs are skipped until work queue {queue} has finished job {}:{}", job.partition, job.offset))
         });
         let priority = schedule.definition.priority;
         let has_lost_priority = priority > 0 && priority >= self.partitions.priorities_of(&key.topic);

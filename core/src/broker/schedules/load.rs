@@ -35,7 +35,7 @@ pub(in crate::broker) async fn load_at_start(io: &Io, started: &RecoveredDirecto
 async fn load(io: &Io, log: &LogHandle) -> Option<LoadedSchedules> {
     let (mut schedules, mut are_all_known) = (OrderedMap::new(), true);
     let lost_end = state_log::replay(io, log, |offset, message| {
-        match (message.key.and_then(ScheduleKey::parse), Schedule::parse(message.value)) {
+        match (message.key.and_then(ScheduleKey::parse), Schedule::parse(message)) {
             (Some(key), _) if message.is_null() => drop(schedules.remove(&key)),
             (Some(key), Some(schedule)) => drop(schedules.insert(key, (offset, schedule))),
             _ => are_all_known = false,
@@ -50,9 +50,13 @@ impl Scheduling<'_> {
     pub(in crate::broker) fn loaded(&mut self, loaded: Option<LoadedSchedules>) {
         let was_unreadable = core::mem::replace(&mut self.schedules.is_unreadable, loaded.is_none());
         if let Some(LoadedSchedules { schedules, lost_end }) = loaded {
-            for (key, (offset, schedule)) in schedules {
+            for (key, (offset, mut schedule)) in schedules {
+                let may_have_run = offset < lost_end;
+                if may_have_run {
+                    schedule.waiting.clear();
+                }
                 self.schedules.table.insert(&key, schedule);
-                self.schedules.table.entry(&key).may_have_run = offset < lost_end;
+                self.schedules.table.entry(&key).may_have_run = may_have_run;
             }
             self.schedules.seen_ms = i64::MIN;
             return self.set_timer();

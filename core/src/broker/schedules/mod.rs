@@ -8,6 +8,8 @@
 //! | `load.rs` | reads them at the start |
 //! | `commands.rs`, `lists.rs` | what clients change, and what they see |
 //! | `runs.rs` | publishes the runs that are due |
+//! | `waiting.rs` | which runs are made up for, and which were missed |
+//! | `overlap.rs` | which jobs make a schedule skip its runs |
 //!
 //! What is on disk if the power fails:
 //!
@@ -15,19 +17,24 @@
 //! 2. A change is one message. It holds at once, and is answered when it is durable.
 //! 3. A run is one record of the commit log, with the job and the schedule. That record also takes all earlier
 //!    messages of both logs, so no job is there without its schedule.
-//! 4. A topic is deleted first, and its schedules afterwards. A start in between finds that their topic is gone.
+//!    The retry of a failed run is such a record too.
+//! 4. A run that can't be published is noted in the schedule. Until that note is durable, a start takes it for a run
+//!    that no broker was there for.
+//! 5. A topic is deleted first, and its schedules afterwards. A start in between finds that their topic is gone.
 
 mod commands;
 mod lists;
 mod load;
+mod overlap;
 mod runs;
 mod table;
+mod waiting;
 
 pub(super) use lists::{DelayedSchedule, ScheduleMetrics};
 pub(super) use load::{LoadedSchedules, load_at_start};
 
-use super::BrokerTaskResult;
 use super::catalogue::Catalogue;
+use super::{BrokerTaskResult, capacity};
 use crate::api::{Content, Level, Publish};
 use crate::commit_log::{CommitLog, TransactionNotBegun};
 use crate::context::Context;
@@ -39,7 +46,7 @@ use crate::format::schedule::{Schedule, ScheduleKey};
 use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::{LogHandle, defaults};
 use crate::maintenance::Maintenance;
-use crate::operation::{HandlerOutcome, WakeCondition};
+use crate::operation::{HandlerOutcome, HandlerResult, WakeCondition};
 use crate::partition::Partitions;
 use crate::units::{Instant, Offset};
 use table::ScheduleTable;
@@ -100,6 +107,17 @@ impl Scheduling<'_> {
 
     fn check_readable(&self) -> Result<(), RequestError> {
         if self.schedules.is_unreadable { Err(RequestError::new(Code::Corrupt, UNREADABLE)) } else { Ok(()) }
+    }
+
+    /// What becomes of a client's request that has not begun.
+    fn wait_or_refuse(&mut self, not_begun: TransactionNotBegun) -> HandlerResult {
+        match not_begun {
+            TransactionNotBegun::Refused(error) => Err(error),
+            TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
+            TransactionNotBegun::OverTotal(log, over) => {
+                capacity::free_space_for_publish(self.cx, self.partitions, &log, &over)
+            }
+        }
     }
 
     /// The log of schedules. The first call begins step 1.

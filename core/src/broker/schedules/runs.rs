@@ -1,11 +1,12 @@
 //! Publishes the runs that are due (P27).
 //!
-//! A run that the topic refuses is tried until it is stored, and the later ones of its schedule wait. Of the runs from
-//! before the start, or from a jump of the clock, only the latest is published.
+//! A run that the topic refuses is tried until it is stored, and the later ones of its schedule wait.
 
+use super::overlap::{blocking_job, forget_finished_retries};
 use super::table::{AT_ONCE, Delay};
+use super::waiting::RunOrder;
 use super::{Scheduling, has_lost_topic, schedule_message};
-use crate::api::{Attributes, Body, Content, Level, Publish, TopicPartition};
+use crate::api::{Attributes, Body, Content, Level, Publish};
 use crate::broker::{BrokerTaskResult, capacity};
 use crate::budget::meter;
 use crate::commit_log::TransactionNotBegun;
@@ -18,11 +19,10 @@ use crate::format::names;
 use crate::format::producers::id_of_text;
 use crate::format::schedule::{NAME_HEADER, Schedule, ScheduleDefinition, ScheduleKey, TIME_HEADER};
 use crate::io::PartitionId;
-use crate::partition::Partitions;
+use crate::log::LogHandle;
 use crate::recurrence::show_in_utc;
 use crate::units::Offset;
 use alloc::format;
-use alloc::string::String;
 use bytes::Bytes;
 
 /// Timers follow the monotonic clock, and schedules the wall clock. A step of that is noticed within this time.
@@ -109,17 +109,17 @@ impl Scheduling<'_> {
         }
         entry.track_clock(watching_since_ms, now_ms);
         let recurrence = entry.recurrence.as_ref().ok().filter(|_| !entry.stored.is_paused)?;
-        let mut due_ms = recurrence.next_after(entry.counts_after(now_ms))?;
+        let order = RunOrder { recurrence, waiting: &entry.stored.waiting, watching_since_ms, now_ms };
+        let due_ms = order.run_after(entry.counts_after(now_ms))?;
         if due_ms > now_ms {
             entry.delay = None;
             return Some(due_ms);
         }
-        if due_ms < watching_since_ms {
-            due_ms = recurrence.latest_until(watching_since_ms).unwrap_or(due_ms).max(due_ms);
-        }
         let (next_ms, may_repeat) = (recurrence.next_after(due_ms), entry.may_have_run && due_ms <= watching_since_ms);
-        let schedule = Schedule { after_ms: due_ms, ..entry.stored.clone() };
-        let result = if may_repeat || blocking_queue(self.partitions, key, &schedule).is_some() {
+        let mut schedule = Schedule { after_ms: due_ms, ..entry.stored.clone() };
+        schedule.waiting.retain(|runs| runs.last_ms > due_ms);
+        forget_finished_retries(self.partitions, key, &mut schedule);
+        let result = if may_repeat || blocking_job(self.partitions, key, &schedule).is_some() {
             self.skip(key, schedule)
         } else {
             self.publish_due(key, schedule)
@@ -154,7 +154,6 @@ impl Scheduling<'_> {
         schedule: Schedule,
         job: &Publish,
     ) -> Result<(PartitionId, Offset), TransactionNotBegun> {
-        let schedules = self.log()?;
         // The topic may have lost its priorities since the schedule was set.
         let priority = schedule.definition.priority.min(self.partitions.priorities_of(&key.topic).saturating_sub(1));
         let partition = self.partitions.for_publish(&key.topic, priority, job).map_err(TransactionNotBegun::Refused)?;
@@ -165,16 +164,29 @@ impl Scheduling<'_> {
         let schedule = Schedule { job: Some((index, offset.0)), skipped: 0, ..schedule };
         if known.is_some() {
             self.store(key, Some(&schedule))?;
+            self.schedules.table.entry(key).update(schedule);
         } else {
-            let note = schedule_message(key, Some(&schedule));
-            self.commit_log.publish_run(self.cx, self.partitions, (&log, job), (&schedules, &note))?;
-            self.cx.io.spend(2 * meter::bytes(schedule.definition.value.len()));
+            self.publish_with_note(&log, job, key, schedule)?;
             self.schedules.published += 1;
-            // Until the copies have it, a successor would publish it again.
-            self.cx.notify(Notice::AwaitCopies);
         }
-        self.schedules.table.entry(key).update(schedule);
         Ok((id, offset))
+    }
+
+    /// Appends a job to this log, and stores its schedule. They become durable together.
+    pub(super) fn publish_with_note(
+        &mut self,
+        log: &LogHandle,
+        job: &Publish,
+        key: &ScheduleKey,
+        schedule: Schedule,
+    ) -> Result<(), TransactionNotBegun> {
+        let (schedules, note) = (self.log()?, schedule_message(key, Some(&schedule)));
+        self.commit_log.publish_run(self.cx, self.partitions, (log, job), (&schedules, &note))?;
+        self.cx.io.spend(2 * meter::bytes(schedule.definition.value.len()));
+        // Until the copies have it, a successor would publish it again.
+        self.cx.notify(Notice::AwaitCopies);
+        self.schedules.table.entry(key).update(schedule);
+        Ok(())
     }
 
     /// Notes why a run is not published, and returns when to try again.
@@ -192,7 +204,27 @@ impl Scheduling<'_> {
         }
         let (now_ms, is_refused) = (self.now_ms(), reason.is_some());
         self.schedules.table.entry(key).delay = Some(Delay { due_ms, reason });
-        now_ms + if is_refused { RETRY_MS_MAX } else { ((now_ms - due_ms) / 8).clamp(RETRY_MS_MIN, RETRY_MS_MAX / 10) }
+        let is_late = is_refused || now_ms - due_ms >= RETRY_MS_MAX;
+        let note_waits = is_late && matches!(self.store_waiting_runs(key, due_ms), Err(TransactionNotBegun::Wait(_)));
+        if is_refused && !note_waits {
+            // Runs are due at whole seconds, so each is noted at once.
+            return now_ms - now_ms.rem_euclid(RETRY_MS_MAX) + RETRY_MS_MAX;
+        }
+        now_ms + ((now_ms - due_ms) / 8).clamp(RETRY_MS_MIN, RETRY_MS_MAX / 10)
+    }
+
+    /// Stores that the runs from `due_ms` on wait. If that fails, the next attempt to publish them comes here again.
+    fn store_waiting_runs(&mut self, key: &ScheduleKey, due_ms: i64) -> Result<(), TransactionNotBegun> {
+        let (now_ms, watching_since_ms) = (self.now_ms(), self.schedules.watching_since_ms);
+        let entry = self.schedules.table.entry(key);
+        let Some(recurrence) = entry.recurrence.as_ref().ok().filter(|_| !entry.may_have_run) else { return Ok(()) };
+        let order = RunOrder { recurrence, waiting: &entry.stored.waiting, watching_since_ms, now_ms };
+        let Some(waiting) = order.all_waiting(due_ms) else { return Ok(()) };
+        let schedule = Schedule { waiting, ..entry.stored.clone() };
+        self.store(key, Some(&schedule))?;
+        self.cx.io.spend(meter::bytes(schedule.definition.value.len()));
+        self.schedules.table.entry(key).update(schedule);
+        Ok(())
     }
 
     /// Removes a schedule whose topic is gone. If that is not possible yet, returns when to try again.
@@ -212,13 +244,6 @@ impl Scheduling<'_> {
         let fields = [("topic", &*key.topic), ("schedule", &names::unescape(&key.name)), ("reason", reason)];
         self.cx.report(line, fields.map(|(name, text)| (name, FieldValue::Text(text.into()))));
     }
-}
-
-/// The escaped name of a work queue for whose sake the next run would be left out.
-pub(super) fn blocking_queue(partitions: &mut Partitions, key: &ScheduleKey, schedule: &Schedule) -> Option<String> {
-    let (index, offset) = schedule.job.filter(|_| schedule.definition.skips_overlap)?;
-    let partition = partitions.at(&TopicPartition { topic: (*key.topic).into(), index }).ok()?;
-    partition.queue_that_owes(Offset(offset)).map(String::from)
 }
 
 /// The job for this time. Only a scheduled run has an id, so that a client can ask for any number of others.

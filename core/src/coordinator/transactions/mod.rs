@@ -9,6 +9,7 @@
 //! | `markers.rs` | writes the markers that the commit log has not taken |
 //! | `recovery.rs` | reconciles the ids with the logs after a start |
 //! | `timeouts.rs` | aborts transactions, and lets ids expire |
+//! | `stuck_producers.rs` | wakes a producer of librdkafka that hangs |
 //! | `expiry.rs`, `crowds.rs` | which ids expire, and when |
 //! | `views.rs` | what operators see |
 //!
@@ -23,6 +24,7 @@ mod ids;
 mod markers;
 mod recovery;
 mod requests;
+mod stuck_producers;
 mod timeouts;
 mod views;
 
@@ -35,7 +37,6 @@ use crate::error::{KafkaError, RequestError};
 use crate::format::transactional_id::TransactionParts;
 use crate::log::LogHandle;
 use crate::operation::{HandlerOutcome, HandlerResult, LastBatchId, WakeCondition};
-use crate::ordered::OrderedMap;
 use crate::partition::Partitions;
 use crate::units::{Instant, Offset};
 use alloc::collections::VecDeque;
@@ -43,6 +44,7 @@ use alloc::sync::Arc;
 use expiry::Expiry;
 use ids::TransactionalIds;
 use markers::MarkerQueue;
+use stuck_producers::StuckProducers;
 
 /// The coordinator of Kafka's transactions.
 pub(super) struct Transactions {
@@ -59,9 +61,7 @@ pub(super) struct Transactions {
     timer: Option<Instant>,
     /// The timer could not store an abort.
     waits_for_space: bool,
-    /// The ids whose transaction from an earlier process has timed out without the offsets that it had announced, and
-    /// until when their producers may still come (see `awaits_offsets`).
-    overdue_offsets: OrderedMap<Arc<str>, Instant>,
+    stuck_producers: StuckProducers,
     committed: u64,
     aborted: u64,
     timed_out: u64,
@@ -85,7 +85,7 @@ impl Transactions {
             last_break: 0,
             timer: None,
             waits_for_space: false,
-            overdue_offsets: OrderedMap::new(),
+            stuck_producers: StuckProducers::default(),
             committed: 0,
             aborted: 0,
             timed_out: 0,

@@ -47,12 +47,18 @@ impl Coordinator {
             self.check_loaded(cx, storage.partitions)?;
         }
         if matches!(command, TransactionCommand::Init { .. } | TransactionCommand::CommitOffsets { .. }) {
-            self.transactions.overdue_offsets.remove(id);
+            self.transactions.stuck_producers.forget(id);
         }
         let is_changing = self.transactions.ids.get(id).is_some_and(|entry| entry.change.is_some());
         let call = &mut IdRequest { cx, storage, op, id };
         match command {
             TransactionCommand::AuthorizeId => return Ok(HandlerOutcome::Done(Reply::Done)),
+            TransactionCommand::FindCoordinator => {
+                return match self.must_wake_producer(call.cx, id) {
+                    true => Err(KafkaError::Loading.into()),
+                    false => Ok(HandlerOutcome::Done(Reply::Done)),
+                };
+            }
             TransactionCommand::DescribeTransaction => {
                 let view = self.transactions.view(call.cx, call.storage.partitions, op, id);
                 return Ok(HandlerOutcome::Done(Reply::Transaction(Box::new(

@@ -1,15 +1,12 @@
 //! Aborts the transactions whose time is over, stores the fence of revoked ids, and lets idle ids expire (P22).
 
 use super::changes::AbortReason;
-use super::ids::IdEntry;
 use super::{TransactionStorage, Transactions};
-use crate::api::SuspectedProducer;
 use crate::budget::meter;
 use crate::context::Context;
 use crate::context::timers::Timer;
 use crate::coordinator::Coordinator;
 use crate::coordinator::store::CommitBatch;
-use crate::effect::ConnectionId;
 use crate::format::transactional_id::push_id;
 use crate::io::LogKey;
 use crate::partition::Partitions;
@@ -20,13 +17,6 @@ use alloc::vec::Vec;
 const IDS_MAX: usize = 256;
 /// The time until the next of them, and until the next attempt while a log has no room.
 const PAUSE_MS: u64 = 50;
-/// The longest `socket.timeout.ms` that librdkafka allows. A producer leaves a frozen primary only after that timeout,
-/// so even with the defaults its transaction has been aborted when it reaches the new one.
-const OVERDUE_OFFSETS_MS: u64 = 300_000;
-
-fn lacks_offsets(entry: &IdEntry) -> bool {
-    entry.state.is_open() && entry.state.parts.groups.values().any(|offsets| offsets.is_empty())
-}
 
 impl Transactions {
     /// Sets the timer for the next thing to do.
@@ -62,34 +52,13 @@ impl Coordinator {
         self.transactions.set_timer(cx);
     }
 
-    /// Whether a transaction that may be this producer's lacks the announced offsets, or has timed out without them.
-    pub(crate) fn awaits_offsets(
-        &self,
-        cx: &Context,
-        suspect: &SuspectedProducer,
-        is_connected: impl Fn(ConnectionId) -> bool,
-    ) -> bool {
-        let Transactions { ids, overdue_offsets, .. } = &self.transactions;
-        match suspect {
-            SuspectedProducer::Named(id) => ids.entries.get(id).is_some_and(|entry| lacks_offsets(entry)),
-            SuspectedProducer::Unnamed => {
-                cx.io.spend((ids.unfinished.len() + overdue_offsets.len()) as u64 * meter::REQUEST);
-                if overdue_offsets.values().any(|until| cx.now() < *until) {
-                    return true;
-                }
-                let mut unfinished = ids.unfinished.iter().map(|id| &ids.entries[id]);
-                unfinished.any(|entry| lacks_offsets(entry) && !entry.delays.coordinator().is_some_and(&is_connected))
-            }
-        }
-    }
-
     pub(crate) fn transactions_timer(&mut self, cx: &mut Context, storage: &mut TransactionStorage<'_>) {
         if !cx.is_serving() {
             return;
         }
         // The timer still counts as set, so that nothing sets it for this moment again.
         self.check_markers(cx, storage.partitions);
-        self.transactions.overdue_offsets.retain(|_, until| cx.now() < *until);
+        self.transactions.stuck_producers.forget_old(cx.now());
         let due = self.transactions.ids.deadlines.iter().take_while(|(at, _)| *at <= cx.now()).take(IDS_MAX);
         for id in due.map(|(_, id)| id.clone()).collect::<Vec<_>>() {
             let entry = &self.transactions.ids.entries[&id];
@@ -98,9 +67,7 @@ impl Coordinator {
             } else {
                 AbortReason::Timeout
             };
-            if lacks_offsets(entry) && entry.delays.coordinator().is_none() {
-                self.transactions.overdue_offsets.insert(id.clone(), cx.now().after_ms(OVERDUE_OFFSETS_MS));
-            }
+            self.transactions.stuck_producers.timed_out(cx.now(), &id, entry);
             if self.fence(cx, storage, &id, reason, None).is_err() {
                 self.transactions.waits_for_space = true;
                 break;

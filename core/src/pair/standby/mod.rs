@@ -509,6 +509,7 @@ impl Standby {
         if decision == Decision::TakeOver {
             self.link.say(LinkMessage { state: PeerState::TakingOver, ..LinkMessage::default() });
         }
+        self.succession.known().serves_without_store = decision == Decision::Serve && self.side.situation().is_none();
         self.ending.decide(decision);
         cx.notify(Notice::Wake(WakeCondition::Topics));
         cx.notify(Notice::Stop);

@@ -14,6 +14,7 @@ use crate::format::backlog::{BacklogEntry, BacklogIndex};
 use crate::io::Io;
 use crate::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::vec::Vec;
 
 /// The memory for a message that is ready, for one that is blocked, and for a key, beside the index (P13).
 const READY_BYTES: u64 = 40;
@@ -29,6 +30,8 @@ pub(super) struct Backlog {
     ready: BTreeSet<(i64, Offset)>,
     /// How many of those were scheduled.
     ready_by_time: u64,
+    /// No blocked or ready message was scheduled for a later time than this.
+    latest_due_ms: i64,
     keys: BTreeMap<u64, KeyQueue>,
     taken: u64,
     /// Keys whose first message is confirmed as soon as the journal is forced up to and including this offset.
@@ -141,6 +144,32 @@ impl Backlog {
         due.inspect(|entry| self.add(BacklogEntry { due_ms: -entry.due_ms, ..*entry })).is_some()
     }
 
+    /// Whether messages may have become due by a clock that was set back since.
+    #[inline]
+    pub(super) fn may_have_early(&self, now_ms: i64) -> bool {
+        self.latest_due_ms > now_ms
+    }
+
+    /// Lets those messages wait for their times again.
+    pub(super) fn reschedule_early(&mut self, now_ms: i64) {
+        self.latest_due_ms = now_ms;
+        let is_early =
+            |entry: &BacklogEntry| !entry.is_taken() && entry.due_ms < BacklogEntry::PROMOTED && -entry.due_ms > now_ms;
+        let early = Vec::from_iter(self.index.from(0).filter(is_early));
+        for entry in &early {
+            self.finish(Offset(entry.offset), None);
+        }
+        // Otherwise they would still have their places behind their keys when they are back in the index.
+        for key in BTreeSet::from_iter(early.iter().map(|entry| entry.key)) {
+            if let Some(line) = self.keys.get_mut(&key) {
+                line.behind.retain(|offset| self.index.get(offset.0).is_some());
+            }
+        }
+        for entry in early {
+            self.add(BacklogEntry { due_ms: -entry.due_ms, ..entry });
+        }
+    }
+
     /// Takes the next message that is ready, and tells whether it was promoted.
     pub(super) fn take(&mut self) -> Option<(Offset, bool)> {
         let (rank, offset) = self.ready.pop_first()?;
@@ -184,6 +213,7 @@ impl Backlog {
     }
 
     fn line_up(&mut self, entry: BacklogEntry) {
+        self.latest_due_ms = self.latest_due_ms.max(entry.due_ms.saturating_neg());
         if let Some(line) = self.keys.get_mut(&entry.key) {
             return line.behind.push_back(Offset(entry.offset));
         }

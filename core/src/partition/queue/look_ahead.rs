@@ -162,6 +162,10 @@ impl LookAhead {
     /// Makes messages due, and begins to look at further ones if that is needed.
     #[inline]
     pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState, ledger: &mut Ledger, name: &QueueName) {
+        if ledger.leases().backlog().may_have_early(cx.io.now().wall_ms) {
+            cx.io.spend(ledger.leases().backlog().index().len() * meter::ENTRY);
+            ledger.leases_mut().reschedule_early(cx.io.now().wall_ms);
+        }
         if ledger.leases().backlog().index().scheduled() > 0 {
             self.promote(cx, topic, ledger.leases_mut(), name);
         }

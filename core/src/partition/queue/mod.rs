@@ -364,7 +364,7 @@ impl Queue {
 
     /// Does what has become due: records the ends of leases, moves dead letters, looks ahead, wakes consumers, and sets the
     /// timer.
-    fn advance(&mut self, cx: &mut Context, topic: &PartitionState) {
+    pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.ledger.record_ended_leases(cx, &self.callers);
         self.ledger.leases_mut().end_delays_below(topic.log.start(), cx.now());
         self.dead_letters.advance(cx, topic, &self.ledger);

@@ -196,5 +196,14 @@ pub(in crate::partition) fn check_effect(named: &QueueSettings, resulting: &Queu
             return Err(RequestError::new(ErrorKind::BadQueueSetting(name), message));
         }
     }
+    let is_retry_named = [QueueSetting::RetryMs, QueueSetting::RetryMaxMs].iter().any(|it| named.get(*it).is_some());
+    let first_ms = resulting.get_or_default(QueueSetting::RetryMs);
+    if let Some(longest_ms) = resulting.get(QueueSetting::RetryMaxMs).filter(|ms| is_retry_named && *ms < first_ms) {
+        let message = format!(
+            "retry-max-ms is {longest_ms}, so a retry-ms of {first_ms} can't hold; raise the one, or lower the other; \
+             nothing was changed"
+        );
+        return Err(RequestError::new(ErrorKind::BadQueueSetting("retry-max-ms"), message));
+    }
     Ok(())
 }

@@ -5,7 +5,7 @@ use super::failure::{Failure, INVALID_TOPIC, KafkaResult, UNKNOWN_TOPIC_OR_PARTI
 use super::fetch_session::FetchSessions;
 use super::scram::Conversation;
 use crate::access::Right;
-use crate::api::{Cluster, Command, Level, Reply, Request, SuspectedProducer, TopicPartition, TopicView, command};
+use crate::api::{Cluster, Command, Level, Reply, Request, TopicPartition, TopicView, command};
 use crate::budget::meter;
 use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
@@ -78,9 +78,10 @@ pub(super) struct Connection {
     /// The sequence of the last batch that was refused because the broker did not serve yet. The producer may have sent
     /// that to the other broker of a pair since.
     pub(super) redirected: OrderedMap<(TopicPartition, u64), u32>,
-    /// By what its client has said in ApiVersions.
-    pub(super) may_be_librdkafka: bool,
-    pub(super) suspect: Option<SuspectedProducer>,
+    /// By what its client has said in ApiVersions. `None`: it has sent none, or a standby forwards its request.
+    pub(super) may_be_librdkafka: Option<bool>,
+    /// See [`Codec::take_suspect`](crate::wire::Codec::take_suspect).
+    pub(super) suspect: Option<Arc<str>>,
     /// No further request is run.
     pub(super) is_ended: bool,
 }

@@ -65,7 +65,7 @@ pub(super) async fn respond(
     let topics = membership.assignment.iter().flatten();
     let topics = Vec::from_iter(topics.map(|it| AssignedTopic { topic_id: it.topic_id, partitions: &it.indexes }));
     // From version 1 on a client makes its own id. Before that, Java's takes whatever a response has.
-    let can_do_without = exchange.version > 0 || exchange.connection.borrow().may_be_librdkafka;
+    let can_do_without = exchange.version > 0 || exchange.connection.borrow().may_be_librdkafka == Some(true);
     let misreads_id = can_do_without && membership.epoch >= EPOCH_WITHOUT_ZERO_BYTE;
     exchange.response.write(&HeartbeatResponse {
         member_id: if misreads_id && knows_id { None } else { Some(&membership.member) },

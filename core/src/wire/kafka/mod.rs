@@ -43,7 +43,7 @@ mod transactions;
 pub(crate) use forward::{count_forwardable, count_responses};
 pub(super) use groups::{GROUP_NAME_BYTES, state_name};
 
-use crate::api::{Input, Level, Reply, SuspectedProducer, command};
+use crate::api::{Input, Level, Reply, command};
 use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
 use crate::event::RECEIVED_BYTES_MAX;
@@ -53,6 +53,7 @@ use crate::wire::{Codec, Form, Next, RequestLimits, Traits, UnservedRequest};
 use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
@@ -130,7 +131,7 @@ impl Codec for KafkaCodec {
         self.connection.borrow().suspect.is_some()
     }
 
-    fn take_suspect(&mut self) -> Option<SuspectedProducer> {
+    fn take_suspect(&mut self) -> Option<Arc<str>> {
         self.connection.borrow_mut().suspect.take()
     }
 
@@ -197,9 +198,6 @@ impl KafkaCodec {
             }));
             return None;
         };
-        if !requests::is_greeting(key) {
-            self.connection.borrow_mut().suspect.take_if(|suspect| *suspect == SuspectedProducer::Unnamed);
-        }
         if !api.versions.contains(&version) {
             // A client begins with the highest version of this request that it knows, and is told the others in the oldest form.
             version = -1;

@@ -141,7 +141,8 @@ impl<'a> ProducedBatch<'a> {
         {
             return Ok(checked);
         }
-        self.check_with(Runner::Script(client), held_bytes, may_keep).await
+        let checked = client.within_memory(self.check_with(Runner::Script(client), held_bytes, may_keep)).await;
+        checked.map_err(needs_too_much_memory)?
     }
 
     /// `None`: the check has failed. The script repeats it with the real limit, and so finds the error.
@@ -431,4 +432,13 @@ fn too_large(bytes_max: usize) -> Failure {
         MESSAGE_TOO_LARGE,
         format!("a batch has more than {mib} MiB without compression; nothing of it was stored; lower batch.size"),
     )
+}
+
+#[cold]
+fn needs_too_much_memory(bytes_max: u64) -> Failure {
+    let message = format!(
+        "a batch takes more than {bytes_max} bytes of memory without compression, the most that --memory leaves a \
+         client; nothing of it was stored; lower batch.size, or raise --memory"
+    );
+    Failure::new(MESSAGE_TOO_LARGE, message)
 }

@@ -1,6 +1,6 @@
 //! AddOffsetsToTxn announces a group whose offsets a transaction will commit.
 
-use crate::api::{ProducerEpoch, SuspectedProducer, command};
+use crate::api::{ProducerEpoch, command};
 use crate::wire::kafka::prelude::*;
 use crate::wire::kafka::transactions::{authorized_id, code_or_close, coordinate, group_name};
 
@@ -33,8 +33,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 
 async fn add(exchange: &Exchange, request: &AddOffsetsToTxnRequest) -> KafkaResult {
     let id = authorized_id(exchange, &request.transactional_id).await?;
-    if exchange.connection.borrow().may_be_librdkafka {
-        exchange.connection.borrow_mut().suspect = Some(SuspectedProducer::Named(id.clone()));
+    if exchange.connection.borrow().may_be_librdkafka == Some(true) {
+        exchange.connection.borrow_mut().suspect = Some(id.clone());
     }
     let producer = ProducerEpoch { id: request.producer_id, epoch: request.producer_epoch };
     let added = coordinate(exchange, command::AddOffsets { id, producer, group: group_name(&request.group_id)? }).await;

@@ -1,6 +1,5 @@
 //! ApiVersions lists the requests that are offered. A version of it that is not offered runs as version -1.
 
-use crate::api::SuspectedProducer;
 use crate::wire::kafka::prelude::*;
 
 pub(super) const API: Api =
@@ -53,10 +52,8 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let ApiVersionsRequest { client_software_name: name, .. } = exchange.request.read()?;
-    if !name.is_empty() && !OTHER_CLIENTS.contains(&name.as_str()) {
-        let connection = &mut *exchange.connection.borrow_mut();
-        (connection.may_be_librdkafka, connection.suspect) = (true, Some(SuspectedProducer::Unnamed));
-    }
+    exchange.connection.borrow_mut().may_be_librdkafka =
+        Some(!name.is_empty() && !OTHER_CLIENTS.contains(&name.as_str()));
     let mut api_keys = Vec::new();
     for Api { key, versions, .. } in exchange.apis {
         api_keys.push(ApiVersion { api_key: *key, min_version: *versions.start(), max_version: *versions.end() });

@@ -3,7 +3,7 @@
 
 use crate::acl::{AclOperation, Resource};
 use crate::api::{Cluster, command};
-use crate::error::{ErrorKind, RequestError};
+use crate::error::{ErrorKind, KafkaError, RequestError};
 use crate::wire::kafka::authorized::check_acl;
 use crate::wire::kafka::cluster::Endpoint;
 use crate::wire::kafka::prelude::*;
@@ -95,5 +95,12 @@ async fn find<'a>(
 ) -> KafkaResult<Endpoint<'a>> {
     let cluster = cluster.as_ref().map_err(Failure::clone)?;
     check_acl(exchange, AclOperation::Describe, resource, key).await?;
+    if resource == Resource::TransactionalId && exchange.connection.borrow().may_be_librdkafka != Some(false) {
+        // Any other error is left to the client's next request.
+        let result = exchange.client.call(command::FindCoordinator { id: key.into() }).await;
+        if result.is_err_and(|error| error.kind == KafkaError::Loading.into()) {
+            return Err(Failure::new(COORDINATOR_NOT_AVAILABLE, "the coordinator is not ready; try again"));
+        }
+    }
     Ok(Endpoint::of(cluster))
 }

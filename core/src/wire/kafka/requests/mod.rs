@@ -135,11 +135,6 @@ pub(super) static APIS: &[Api] = &[
     delete_share_group_offsets::API,
 ];
 
-/// Whether librdkafka sends this on each new connection.
-pub(super) fn is_greeting(key: i16) -> bool {
-    [API_VERSIONS, sasl_handshake::API.key, sasl_authenticate::API.key, metadata::API.key].contains(&key)
-}
-
 /// Whether a standby forwards this request.
 pub(super) fn needs_primary(key: i16, request: &FieldReader) -> bool {
     FOR_ANY_BROKER.contains(&key)

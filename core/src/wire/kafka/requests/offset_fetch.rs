@@ -77,7 +77,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         // At these codes librdkafka never asks again, and its consumer waits for ever. It repeats a request that gets
         // no response.
         let is_elsewhere = [NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE].contains(&known.error_code());
-        if is_elsewhere && exchange.connection.borrow().may_be_librdkafka {
+        if is_elsewhere && exchange.connection.borrow().may_be_librdkafka == Some(true) {
             return None;
         }
         let mut partitions: OrderedMap<String, OrderedSet<i32>> = OrderedMap::new();

@@ -212,6 +212,11 @@ impl LeaseTable {
         self.backlog.promote(now_ms)
     }
 
+    /// See [`Backlog::reschedule_early`].
+    pub(crate) fn reschedule_early(&mut self, now_ms: i64) {
+        self.backlog.reschedule_early(now_ms);
+    }
+
     /// Frees the keys of the messages whose confirmations lie below `durable` in the journal. Returns whether it may
     /// have freed one.
     pub(super) fn free_keys(&mut self, durable: Offset) -> bool {
