@@ -22,6 +22,8 @@ tests:
         values: 0x20
       - series: plimsoll_copy_complete{instance="a", directory="b"}
         values: 1x3 0x16
+      - series: plimsoll_copy_refuses_deletions{instance="a", directory="b"}
+        values: 0x3 1x16
       - series: plimsoll_refused_total{instance="a", code="TOO_MANY_CONNECTIONS"}
         values: 5x9 6x9
       - series: plimsoll_limit_reached{instance="a", limit="memory"}
@@ -45,6 +47,8 @@ tests:
       - { expr: 'count(ALERTS{alertname="PlimsollDiskFull", alertstate="firing"})', eval_time: 20m, exp_samples: [{ labels: "{}", value: 1 }] }
       - { expr: 'count(ALERTS{alertname="PlimsollCopyLost", alertstate="firing"})', eval_time: 13m, exp_samples: [] }
       - { expr: 'count(ALERTS{alertname="PlimsollCopyLost", alertstate="firing"})', eval_time: 15m, exp_samples: [{ labels: "{}", value: 1 }] }
+      - { expr: 'count(ALERTS{alertname="PlimsollStoreGrows", alertstate="firing"})', eval_time: 13m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="PlimsollStoreGrows", alertstate="firing"})', eval_time: 15m, exp_samples: [{ labels: "{}", value: 1 }] }
       - { expr: 'count(ALERTS{alertname="PlimsollDamage", alertstate="firing"})', eval_time: 9m, exp_samples: [] }
       - { expr: 'count(ALERTS{alertname="PlimsollDamage", alertstate="firing"})', eval_time: 11m, exp_samples: [{ labels: "{}", value: 1 }] }
       - { expr: 'count(ALERTS{alertname="PlimsollTooManyConnections", alertstate="firing"})', eval_time: 9m, exp_samples: [] }

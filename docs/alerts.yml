@@ -73,6 +73,13 @@ groups:
           summary: The copy {{ $labels.directory }} of {{ $labels.instance }} is not complete.
           action: The last line COPY_LOST or COPY_LEFT_OUT of the broker says why (docs/copies.md).
 
+      - alert: PlimsollStoreGrows
+        expr: plimsoll_copy_refuses_deletions == 1
+        for: 10m
+        annotations:
+          summary: The store {{ $labels.directory }} of {{ $labels.instance }} refuses deletions, so it grows.
+          action: The last line COPY_GROWS of the broker says why. Allow s3:DeleteObject (docs/stores.md).
+
       - alert: PlimsollDamage
         expr: plimsoll_scrub_damaged_segments > 0 or plimsoll_quarantined_topics > 0
         annotations:

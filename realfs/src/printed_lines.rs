@@ -111,6 +111,8 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
         "A copy was dropped. It is rebuilt, or the reason says what it awaits."),
     (&["COPY_SILENT directory=… reason=…"], Warning,
         "The object store does not answer."),
+    (&["COPY_GROWS directory=… reason=…"], Warning,
+        "The object store refuses to delete old objects. It still counts as a copy."),
     (&["COPY_LEFT_OUT directory=… reason=…"], Warning,
         "The broker was [started without this copy](copies.md#a-start-without-a-copy), or can't use it."),
     (&["STANDBY store=…"], Info,

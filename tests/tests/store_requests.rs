@@ -3,10 +3,11 @@
 
 use crate::export::run;
 use crate::failover::values;
-use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, serve};
+use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, lasting_address, serve};
 use plimsoll_tests::s3::{Fault, MockS3, STORE};
 use std::path::Path;
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 const CANNOT_WRITE: &str = "the standby can't write to the store";
 const LOSSES: [Fault; 3] = [Fault::LoseRequest, Fault::LoseReply, Fault::StallReply];
@@ -86,4 +87,36 @@ fn a_standby_whose_key_may_not_put_or_delete_is_not_ready_until_it_may() {
         s3.deny("weak", &[]);
         primary.wait_for_line("PAIR_READY ");
     }
+}
+
+#[test]
+fn a_store_that_refuses_deletions_still_counts_and_is_reported() {
+    let (s3, data) = (MockS3::start(1000), tempfile::tempdir().unwrap());
+    s3.deny("dummy", &["POST"]);
+    let broker = Broker::spawn(broker(&s3, data.path(), &["--copy", STORE]));
+    let line = broker.wait_for_line("COPY_GROWS ");
+    assert!(line.contains("403") && line.contains("s3:DeleteObject"), "{line}");
+    assert!(run(broker.address(), &["status"], b"").1.contains("refuses deletions"));
+    assert_eq!(Connection::open(broker.address()).ask("PUB REPLICATED one"), "OK 0 REPLICATED");
+}
+
+#[test]
+fn p22_a_restarted_primary_does_not_wait_for_a_store_that_hangs_once_its_standby_has_linked() {
+    let (s3, scratch, link) = (MockS3::start(1000), tempfile::tempdir().unwrap(), lasting_address());
+    let pair =
+        |data: &str, link: &str| broker(&s3, &scratch.path().join(data), &["--pair", STORE, "--pair-listen", link]);
+    let primary = Broker::spawn(pair("primary", &link));
+    let _standby = Broker::launch(pair("standby", "127.0.0.1:0"), None);
+    primary.wait_for_line("PAIR_READY ");
+    assert_eq!(Connection::open(primary.address()).ask("PUB REPLICATED one"), "OK 0 REPLICATED");
+    s3.inject("", Fault::Hang, u64::MAX);
+    primary.kill();
+    primary.wait();
+    let begun = Instant::now();
+    let restarted = Broker::spawn(pair("primary", &link));
+    // It would give up its first request to the store only after so long.
+    assert!(begun.elapsed() < Duration::from_secs(30));
+    s3.heal();
+    assert_eq!(Connection::open(restarted.address()).ask("PUB REPLICATED two"), "OK 1 REPLICATED");
+    assert_eq!(values(&restarted), ["one", "two"]);
 }

@@ -178,6 +178,10 @@ fn broker_notes(all: &[Measured]) -> Vec<String> {
         let name = escape::text(value(copy, "directory").unwrap_or_default());
         lines.push(format!("the copy {name} is left out; the last line COPY_LEFT_OUT or COPY_LOST says what to do"));
     }
+    for store in all.iter().filter(|of| of.scope == "copy" && value(of, "refuses_deletions") == Some("1")) {
+        let name = escape::text(value(store, "directory").unwrap_or_default());
+        lines.push(format!("the store {name} refuses deletions, so it grows; the last line COPY_GROWS says why"));
+    }
     lines
 }
 

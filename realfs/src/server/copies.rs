@@ -487,6 +487,13 @@ impl Copies {
         Some((copy, Ok(location)))
     }
 
+    /// The store, if it has begun or ceased to refuse deletions, and its reason. A heartbeat soon wakes the event loop.
+    #[inline]
+    pub(super) fn changed_deletion_refusal(&mut self) -> Option<(CopyId, Option<String>)> {
+        let (copy, store) = self.store.as_mut()?;
+        Some((*copy, store.changed_deletion_refusal()?))
+    }
+
     /// Takes an effect, which begins at the next [`Copies::begin`]. [`Copies::take_completion`] returns its completion.
     pub(super) fn submit(&mut self, copy: CopyId, id: EffectId, effect: Effect) {
         if self.store.as_ref().is_some_and(|(store, _)| *store == copy) {

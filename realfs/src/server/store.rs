@@ -29,6 +29,10 @@ mod not_built_in {
         pub(crate) fn submit(&self, _: Vec<(EffectId, Effect)>) {
             match *self {}
         }
+
+        pub(crate) fn changed_deletion_refusal(&mut self) -> Option<Option<String>> {
+            match *self {}
+        }
     }
 
     pub(crate) struct Checked {

@@ -21,6 +21,7 @@ use slatedb::object_store::path::Path;
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 use tokio::task::JoinSet;
 
 pub(crate) const PAGE: u64 = 4 << 10;
@@ -30,6 +31,9 @@ const PAGES_MIN: usize = 32;
 const PAGES_MAX: usize = 256;
 /// One audit lists the objects of so many files. They take turns.
 const FILES_AUDITED: usize = 2;
+/// The time until a removal that has failed is tried again. It doubles, because each attempt costs requests.
+const REMOVAL_PAUSE_MIN: Duration = Duration::from_secs(60);
+const REMOVAL_PAUSE_MAX: Duration = Duration::from_secs(3600);
 
 /// What the database has for a page.
 pub(crate) enum Page {
@@ -227,17 +231,28 @@ async fn stored_bytes(place: &StoreLocation, file: u64) -> object_store::Result<
     listed.try_fold(0, |sum, object| std::future::ready(Ok(sum + object.size))).await
 }
 
-/// Removes the objects of a file. Another process may have claimed the store since, and use the number for a new file. If this fails, the next claim does it.
+/// Removes the objects of a file, and tries again for as long as the claim lasts. After that the next claim does it.
 async fn remove(place: &StoreLocation, claim: u64, file: u64) {
-    let dir = dir(place).join(file.to_string());
-    let Ok(found) = place.objects.list_with_delimiter(Some(&dir)).await else { return };
-    for object in found.objects {
-        let of = object.location.filename().and_then(|name| name.split_once('-')).and_then(|(of, _)| of.parse().ok());
-        if of.is_some_and(|of: u64| of <= claim) && place.objects.delete(&object.location).await.is_err() {
+    let mut pause = REMOVAL_PAUSE_MIN;
+    while try_to_remove(place, claim, file).await.is_err() {
+        if tokio::time::timeout(pause, place.objects.gate.lost.wait()).await.is_ok() {
             return;
+        }
+        pause = (2 * pause).min(REMOVAL_PAUSE_MAX);
+    }
+}
+
+/// Another process may have claimed the store since, and use the number for a new file.
+async fn try_to_remove(place: &StoreLocation, claim: u64, file: u64) -> object_store::Result<()> {
+    let dir = dir(place).join(file.to_string());
+    for object in place.objects.list_with_delimiter(Some(&dir)).await?.objects {
+        let of = object.location.filename().and_then(|name| name.split_once('-')).and_then(|(of, _)| of.parse().ok());
+        if of.is_some_and(|of: u64| of <= claim) {
+            place.objects.delete(&object.location).await?;
         }
     }
     place.remove_dir(&dir);
+    Ok(())
 }
 
 fn dir(place: &StoreLocation) -> Path {

@@ -105,6 +105,11 @@ pub(crate) fn is_conflict(error: &object_store::Error) -> bool {
     Reply::parse(&error.to_string()).is_some_and(|reply| reply.status == 409)
 }
 
+/// Whether only the operator can cure this error.
+pub(crate) fn is_refusal(error: &object_store::Error) -> bool {
+    NonRetryable::find(error).is_some()
+}
+
 /// An error reply of S3.
 struct Reply<'a> {
     status: u16,
@@ -114,6 +119,10 @@ struct Reply<'a> {
 impl<'a> Reply<'a> {
     /// The library has the status and the body only in the text of its error.
     fn parse(text: &'a str) -> Option<Reply<'a>> {
+        // S3 answers a request that deletes objects with 200, and names those that it has refused.
+        if text.contains("(code: AccessDenied)") {
+            return Some(Reply { status: 403, code: "AccessDenied" });
+        }
         let (_, rest) = text.split_once("status code: ")?;
         let code = rest.split_once("<Code>").and_then(|(_, rest)| rest.split_once('<')).map_or("", |(code, _)| code);
         Some(Reply { status: rest.get(..3)?.parse().ok()?, code })

@@ -40,6 +40,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 type Done = Arc<dyn Fn(Vec<effect::Completion>) + Send + Sync>;
@@ -59,6 +60,7 @@ pub struct Store {
     /// For [`Effect::LastWrite`] and [`Effect::ProbeWrite`]. They wait neither behind a slow read nor for each other.
     polls: UnboundedSender<EffectId>,
     probes: UnboundedSender<EffectId>,
+    deletion_refusal: watch::Receiver<Option<String>>,
 }
 
 impl Store {
@@ -87,12 +89,19 @@ impl Store {
         let done: Done = Arc::new(done);
         runtime.spawn(probe_writes(place.clone(), to_probe, done.clone()));
         runtime.spawn(poll(place.clone(), to_poll, done.clone()));
+        let deletion_refusal = place.objects.deletion_refusal.subscribe();
         let serve = move || runtime.block_on(carry_out(Files::new(place), todo, done));
         std::thread::Builder::new()
             .name("store".into())
             .spawn(serve)
             .map_err(|error| format!("cannot start a thread for {address}: {error}"))?;
-        Ok(Store { work, polls, probes })
+        Ok(Store { work, polls, probes, deletion_refusal })
+    }
+
+    /// If it has changed since the last call: why the store refuses deletions, or `None` if it carries them out.
+    pub fn changed_deletion_refusal(&mut self) -> Option<Option<String>> {
+        let has_changed = self.deletion_refusal.has_changed().unwrap_or(false);
+        has_changed.then(|| self.deletion_refusal.borrow_and_update().clone())
     }
 
     /// Begins to carry out effects.

@@ -4,7 +4,7 @@
 //! - The database retries a refusal, such as 403, for ever.
 //! - The tasks of a database go on writing and deleting after the claim is lost, also into an empty mount point.
 
-use crate::errors::{emptied, is_conflict, permanent, root_cause, s3_refusal};
+use crate::errors::{emptied, from_store, is_conflict, is_refusal, permanent, root_cause, s3_refusal};
 use crate::repeating::{Client, Repeating};
 use async_trait::async_trait;
 use futures::stream::{BoxStream, StreamExt, TryStreamExt};
@@ -17,7 +17,7 @@ use plimsoll_core::effect::IoError;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tokio::sync::SetOnce;
+use tokio::sync::{SetOnce, watch};
 
 /// The directories of SlateDB for its write-ahead log, its manifests and its tables.
 pub(crate) const WAL: &str = "wal";
@@ -68,12 +68,15 @@ pub(crate) struct Objects {
     plain: Arc<dyn ObjectStore>,
     pub(crate) backend: Backend,
     pub(crate) gate: Arc<Gate>,
+    /// Why the store has refused the last deletion. The database would only try again later, and tell nobody.
+    pub(crate) deletion_refusal: watch::Sender<Option<String>>,
 }
 
 impl Objects {
     /// A file system repeats its requests itself, and each repeat of ours would take a thread that can't be stopped.
     pub(crate) fn of_directory(files: Arc<dyn ObjectStore>) -> Objects {
-        Objects { inner: files.clone(), plain: files, backend: Backend::Directory, gate: Arc::default() }
+        let (gate, deletion_refusal) = Default::default();
+        Objects { inner: files.clone(), plain: files, backend: Backend::Directory, gate, deletion_refusal }
     }
 
     /// `credentials`: where they come from.
@@ -83,7 +86,8 @@ impl Objects {
         credentials: &'static str,
     ) -> Objects {
         let inner = Arc::new(Repeating::new(first.clone(), for_repeats));
-        Objects { inner, plain: first, backend: Backend::S3(credentials), gate: Arc::default() }
+        let (gate, deletion_refusal) = Default::default();
+        Objects { inner, plain: first, backend: Backend::S3(credentials), gate, deletion_refusal }
     }
 
     /// For requests that would do harm if they took effect late.
@@ -118,6 +122,15 @@ impl Objects {
         if let Some(number) = number_of(location).filter(|_| is_in(location, WAL)) {
             self.gate.last_wal.fetch_max(number, Ordering::AcqRel);
         }
+    }
+
+    fn record_deletion(&self, error: Option<&Error>) {
+        let refusal = match error {
+            None => None,
+            Some(error) if self.gate.lost.initialized() || !is_refusal(error) => return,
+            Some(error) => Some(from_store(error).detail),
+        };
+        self.deletion_refusal.send_if_modified(|last| std::mem::replace(last, refusal.clone()) != refusal);
     }
 
     fn explained<T: 'static>(&self, items: BoxStream<'static, Result<T>>) -> BoxStream<'static, Result<T>> {
@@ -173,7 +186,9 @@ impl ObjectStore for Objects {
     fn delete_stream(&self, locations: BoxStream<'static, Result<Path>>) -> BoxStream<'static, Result<Path>> {
         let gate = self.gate.clone();
         let allowed = locations.and_then(move |location| std::future::ready(gate.pass().map(|()| location)));
-        self.explained(self.inner.delete_stream(allowed.boxed()))
+        let this = self.clone();
+        let deleted = self.explained(self.inner.delete_stream(allowed.boxed()));
+        deleted.inspect(move |result| this.record_deletion(result.as_ref().err())).boxed()
     }
 
     fn list(&self, prefix: Option<&Path>) -> BoxStream<'static, Result<ObjectMeta>> {

@@ -57,6 +57,8 @@ function* ofBroker() {
     if (one.left_out) yield { ...about, level: "bad", text: leftOut };
     else if (!one.complete) yield { ...about, level: "bad", text: "It is not complete: it is being made." };
     else if (one.behind_bytes && one.behind_seconds >= GRACE_SECONDS) yield { ...about, level: "warn", text: `It is ${duration(one.behind_seconds)} behind.` };
+    const grows = "It refuses deletions, so it grows. The line COPY_GROWS in the broker's output says why.";
+    if (one.refuses_deletions) yield { ...about, level: "warn", text: grows };
   }
   for (const one of pair) {
     if (!one.ready) yield { level: "warn", what: "No takeover", where: "The pair", size, text: `${one.obstacle}.` };

@@ -65,6 +65,22 @@ fn address(dir: &tempfile::TempDir) -> String {
 }
 
 #[test]
+fn p18_a_store_is_in_the_directory_that_its_address_names_whatever_characters_that_has() {
+    for name in ["Bücher", "a~b", "a b", "100%", "a%20b", "a#1", "a?b", "[a]{b}*", "日本"] {
+        let dir = tempfile::tempdir().unwrap();
+        let address = format!("file://{}/{name}", dir.path().display());
+        let mut one = Process::new(&address);
+        one.claim();
+        one.done(Effect::MakeDir { path: "a".into() });
+        one.done(Effect::ForceDir { dir: "a".into() });
+        assert_eq!(Process::new(&address).names(""), ["a"], "{name}");
+        let made = Vec::from_iter(dir.path().read_dir().unwrap().map(|entry| entry.unwrap().file_name()));
+        assert_eq!(made, [name]);
+        assert_eq!(crate::check(&address).unwrap().danger, None, "{name}");
+    }
+}
+
+#[test]
 fn files_are_as_on_a_disk_and_another_process_finds_them() {
     let dir = tempfile::tempdir().unwrap();
     let mut one = Process::new(&address(&dir));
