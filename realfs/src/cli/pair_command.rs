@@ -1,12 +1,16 @@
-//! `plimsoll pair`: the operator accepts the settings in which the machines of a pair differ, or lets the primary serve
-//! alone.
+//! `plimsoll pair`: the operator accepts the settings in which the machines of a pair differ, lets the primary serve
+//! alone, or waits until a machine can stop.
 
 use super::connection::Connection;
 use super::failure::{Failure, exit_code, say};
-use super::{escape, pair};
-use plimsoll_client::{Client, Code};
+use super::{escape, pair, values};
+use plimsoll_client::{Client, Code, Features, Options};
 use plimsoll_core::copies::PairPromise;
 use plimsoll_core::pair::Difference;
+use std::thread;
+use std::time::{Duration, Instant};
+
+const POLL: Duration = Duration::from_millis(500);
 
 /// The settings that decide who gets in.
 const FOR_SIGN_IN: [&str; 2] = ["users", "tls-client-ca"];
@@ -36,12 +40,22 @@ Example:
 
 Exit codes: 0 it serves alone, 1 refused, 2 usage, 6 cannot connect.";
 
+const WAIT_HELP: &str = "\
+A primary that stops while its standby is not ready leaves nobody to serve. Run this before you stop a machine. It \
+ends at once at a standby, and at a primary that refuses durable requests anyway.
+
+Example:
+  plimsoll pair wait --address unix:/var/lib/plimsoll/socket
+
+Exit codes: 0 the machine can stop, 1 not yet, 2 usage, 6 cannot connect.";
+
 const PAIR_HELP: &str = "\
 Examples:
   plimsoll pair accept
-  plimsoll pair alone";
+  plimsoll pair alone
+  plimsoll pair wait";
 
-/// Accept a pair's different settings, or let it serve alone
+/// Accept a pair's settings, let it serve alone, or wait for it
 #[derive(clap::Args, Debug)]
 #[command(after_help = PAIR_HELP)]
 pub(crate) struct Args {
@@ -66,6 +80,15 @@ enum Command {
         #[command(flatten)]
         connection: Connection,
     },
+    /// Wait until the other machine could serve in place of this one
+    #[command(after_help = WAIT_HELP)]
+    Wait {
+        /// Give up after this long
+        #[arg(long, value_name = "TIME", default_value = "10m", value_parser = values::duration)]
+        at_most: Duration,
+        #[command(flatten)]
+        connection: Connection,
+    },
 }
 
 /// Runs the command.
@@ -73,7 +96,28 @@ pub(crate) fn run(Args { command }: Args) -> i32 {
     match command {
         Command::Accept { sign_in, connection } => exit_code("pair accept", accept(&connection, sign_in)),
         Command::Alone { connection } => exit_code("pair alone", serve_alone(&connection)),
+        Command::Wait { at_most, connection } => exit_code("pair wait", wait(&connection, at_most)),
     }
+}
+
+fn wait(connection: &Connection, at_most: Duration) -> Result<(), Failure> {
+    let begun = Instant::now();
+    while connection.standby()?.is_none() {
+        // A broker that is starting or has halted serves nobody, so its error ends the wait.
+        let options = Options { start_timeout: Duration::ZERO, features: Features::SingleLogs, ..Options::default() };
+        let mut client = connection.connect_with(options)?;
+        client.ping()?;
+        let Some(status) = pair::status_in(&client.metrics()?) else { break };
+        if status.obstacle.is_empty() || status.promise == Some(PairPromise::Refusing) {
+            break;
+        }
+        if begun.elapsed() >= at_most {
+            let obstacle = escape::text(&status.obstacle);
+            return Err(Failure::Refused(format!("the standby is still not ready: {obstacle}; see its output")));
+        }
+        thread::sleep(POLL);
+    }
+    say("this machine can stop")
 }
 
 fn serve_alone(connection: &Connection) -> Result<(), Failure> {

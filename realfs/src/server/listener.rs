@@ -7,10 +7,12 @@ use mio::{Interest, Registry, Token};
 use plimsoll_client::tls::Encrypted;
 use plimsoll_core::access::Identity;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
+use rustix::io::Errno;
+use rustix::net::{AddressFamily, SocketType};
 use rustls::{ServerConfig, ServerConnection};
 use std::fs;
 use std::io::{self, ErrorKind};
-use std::net::{SocketAddr, ToSocketAddrs};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -117,7 +119,18 @@ pub(super) fn resolve(address: &str) -> io::Result<SocketAddr> {
     let unusable =
         |why: String| io::Error::new(ErrorKind::InvalidInput, format!("{why}; write host:port or unix:/path"));
     let mut resolved = address.to_socket_addrs().map_err(|error| unusable(error.to_string()))?;
-    resolved.next().ok_or_else(|| unusable("no such host".to_owned()))
+    resolved.next().map(for_this_kernel).ok_or_else(|| unusable("no such host".to_owned()))
+}
+
+/// `[::]` means every address, and a kernel without IPv6 has only those of IPv4. So the chart needs no setting for that.
+pub(crate) fn for_this_kernel(address: SocketAddr) -> SocketAddr {
+    let lacks_ipv6 =
+        || matches!(rustix::net::socket(AddressFamily::INET6, SocketType::STREAM, None), Err(Errno::AFNOSUPPORT));
+    if address.ip() == Ipv6Addr::UNSPECIFIED && lacks_ipv6() {
+        (Ipv4Addr::UNSPECIFIED, address.port()).into()
+    } else {
+        address
+    }
 }
 
 /// The display address and the identity of a client on a Unix socket, from its peer credentials.

@@ -180,6 +180,10 @@ class Pod:
         run("kill", "-HUP", self.dns.pid)
         self.container.start([argument.replace("$(POD_NAME)", self.name) for argument in self.spec["args"]])
 
+    def stop(self):
+        self.container.execute(*self.spec["lifecycle"]["preStop"]["exec"]["command"])
+        self.container.stop()
+
     def answers(self, path):
         assert self.container.process.poll() is None, self.container.output()
         try:
@@ -252,12 +256,30 @@ def roll(pods, spec, shop):
     """From the highest number down, each pod is stopped, and the next waits until it has been ready for a while."""
     for pod in reversed(pods):
         was_primary = pod.answers("/readyz")
-        pod.container.stop()
+        pod.stop()
         assert ("HANDED_OVER" in pod.container.output()) == was_primary, pod.container.output()
         pod.start()
         pod.wait_until_ready()
         time.sleep(spec["minReadySeconds"])
         shop.wait_for_progress()
+
+
+def stop_primary_before_its_standby_is_ready(pods, shop):
+    """A rolling update does that before Kubernetes 1.37."""
+    standby, primary = sorted(pods, key=lambda pod: pod.answers("/readyz"))
+    standby.stop()
+    shop.wait_for_progress()
+    stopping = threading.Thread(target=primary.stop, daemon=True)
+    stopping.start()
+    for _ in range(5):
+        shop.wait_for_progress()
+    assert stopping.is_alive() and primary.answers("/readyz"), primary.container.output()
+    standby.start()
+    stopping.join(120)
+    assert "HANDED_OVER" in primary.container.output(), primary.container.output()
+    primary.start()
+    primary.wait_until_ready()
+    shop.wait_for_progress()
 
 
 def run_pair(spec, proxy):
@@ -290,6 +312,8 @@ def run_pair(spec, proxy):
     for _ in range(2):
         roll(pods, spec, shop)
     print(f"two rolling restarts: the longest wait for a publish was {shop.longest_wait:.1f} s")
+    stop_primary_before_its_standby_is_ready(pods, shop)
+    time.sleep(spec["minReadySeconds"])
     [primary] = [pod for pod in pods if pod.answers("/readyz")]
     primary.container.kill()
     shop.wait_for_progress()

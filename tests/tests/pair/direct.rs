@@ -46,6 +46,18 @@ fn p18_what_default_clients_were_answered_without_the_store_survives_a_kill() {
 }
 
 #[test]
+fn pair_wait_holds_a_primary_until_its_standby_is_ready() {
+    let (site, [_primary, standby]) = start();
+    assert_eq!(run(&site.addresses[1], &["pair", "wait"], b"").0, 0);
+    drop(standby);
+    site.wait_for_status(0, "not ready");
+    let (code, _, error) = run(&site.addresses[0], &["pair", "wait", "--at-most", "1s"], b"");
+    assert!(code == 1 && error.contains("still not ready"), "{error}");
+    let _standby = site.launch(1);
+    assert_eq!(run(&site.addresses[0], &["pair", "wait"], b"").0, 0);
+}
+
+#[test]
 fn p18_a_primary_that_cannot_replicate_refuses_until_it_is_told_to_serve_alone() {
     let (site, [primary, standby]) = start();
     let address = &site.addresses[0];

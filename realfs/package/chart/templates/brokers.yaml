@@ -25,7 +25,8 @@ spec:
     spec:
       priorityClassName: {{ .Values.priorityClassName | quote }}
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 300
+      # Five minutes for the stop, after a pair's ten for preStop.
+      terminationGracePeriodSeconds: {{ if .Values.pair.store }}900{{ else }}300{{ end }}
       {{- with .Values.serviceAccountName }}
       serviceAccountName: {{ . }}
       {{- end }}
@@ -99,6 +100,14 @@ spec:
             {{- if .Values.pair.store }}
             - { name: link, containerPort: 7719 }
             {{- end }}
+          {{- if .Values.pair.store }}
+          # Before Kubernetes 1.37, a rolling update stops the second pod even if the first is not ready. OrderedReady
+          # would prevent that, but would not replace a lost second pod then either.
+          lifecycle:
+            preStop:
+              exec:
+                command: [/plimsoll, pair, wait, --at-most=10m, "--address=unix:/data/plimsoll/socket"]
+          {{- end }}
           # A standby counts once it could take over, and a rolling update waits for that before it goes on.
           readinessProbe:
             httpGet: { path: "/readyz?standby=ok", port: http }
