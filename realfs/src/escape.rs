@@ -34,8 +34,13 @@ pub(crate) fn shell_word(text: &str) -> String {
 
 /// The same compact JSON value without control characters. `serde_json` escapes only C0.
 pub(crate) fn json(compact: &impl ToString) -> String {
-    let mut text = String::new();
-    for c in compact.to_string().chars() {
+    let compact = compact.to_string();
+    // The rest of ASCII's control characters is escaped already.
+    if compact.is_ascii() && !compact.contains('\x7f') {
+        return compact;
+    }
+    let mut text = String::with_capacity(compact.len());
+    for c in compact.chars() {
         match is_control(c) {
             true => text.push_str(&format!("\\u{:04x}", u32::from(c))),
             false => text.push(c),

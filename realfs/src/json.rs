@@ -4,6 +4,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use plimsoll_client::Id;
 use plimsoll_core::format::message;
 use serde::de::{self, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -52,6 +53,13 @@ fn minify(json: &str) -> Vec<u8> {
         in_string || !byte.is_ascii_whitespace()
     };
     json.bytes().filter(keep).collect()
+}
+
+/// The id of a publish as users write it: two numbers, `<producer>:<sequence>`, or any other text.
+pub(crate) fn id(text: &str) -> Id<'_> {
+    let parts = text.split_once(':').filter(|_| !text.contains('+'));
+    let numbers = parts.and_then(|(producer, sequence)| producer.parse().ok().zip(sequence.parse().ok()));
+    numbers.map_or(Id::Text(text), Id::Numbers)
 }
 
 /// Text, or bytes that are no UTF-8 text
@@ -149,4 +157,9 @@ fn collect<E>(mut next: impl FnMut() -> Result<Option<(Payload, Payload)>, E>) -
         headers.push((name.0, value.0));
     }
     Ok(Headers(headers))
+}
+
+/// Reads a field that may be left out. Unlike with serde's own `Option`, `null` does not stand for that.
+pub(crate) fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
 }

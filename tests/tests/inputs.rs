@@ -73,6 +73,22 @@ fn import_takes_json_as_people_and_consume_write_it() {
 }
 
 #[test]
+fn p16_import_takes_a_written_id_as_a_publish_does_and_null_as_a_deletion() {
+    let shell = Shell::new();
+    shell.write("more-ids.jsonl", "{\"id\":\"7:1\",\"value\":\"a\"}\n{\"idText\":\"b\",\"value\":\"b\"}\n");
+    for file in ["import-text-id.jsonl", "more-ids.jsonl"].repeat(2) {
+        assert_eq!(shell.run(&format!("import {file}")).0, 0, "{file}");
+    }
+    shell.ok("pub --id order-17 mail");
+    assert_eq!(shell.ok("consume --offset 0"), "mail\na\nb\n");
+    shell.ok("queue create q");
+    assert!(shell.ok("job order-17").contains("0:0"));
+
+    assert_eq!(shell.run("import import-null-value.jsonl").0, 0);
+    assert_eq!(shell.json("consume --offset 4 --format json")["nulls"], json!({"value": true}));
+}
+
+#[test]
 fn a_file_that_cannot_be_used_is_refused_with_the_cause() {
     let shell = Shell::new();
     shell.write("pasted.toml", "queue-messages =\u{a0}500");

@@ -60,6 +60,7 @@ mod reload;
 mod repair_from_backup;
 mod rescue;
 mod retention;
+mod round_trip;
 mod schedules;
 mod secrets;
 mod segments;

@@ -101,7 +101,7 @@ impl<W: Write> Lines<W> {
         if self.json {
             let object: serde_json::Map<String, Value> =
                 fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
-            return writeln!(self.out, "{}", Value::Object(object));
+            return writeln!(self.out, "{}", escape::json(&Value::Object(object)));
         }
         let mut separator = "";
         for (name, value) in fields {

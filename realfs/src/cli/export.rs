@@ -16,8 +16,7 @@ use super::progress::{self, Unit};
 use super::record::Record;
 use super::scan::{Scan, Stop};
 use super::values;
-use crate::exit;
-use crate::single_log;
+use crate::{escape, exit, single_log};
 use directory::Directory;
 use indicatif::ProgressBar;
 use merge::{Line, Merge, Page};
@@ -44,7 +43,7 @@ Examples:
   plimsoll export --topic orders --data /var/lib/plimsoll --output rescued.jsonl
   plimsoll export --topic a | plimsoll import --topic b
 
-Each line has the offset, the time, the key, the headers and the value of a message. Bytes that are not UTF-8 are in keyBase64 and \
+Each line has the offset, the time, the priority, the key, the headers and the value of a message. Bytes that are not UTF-8 are in keyBase64 and \
 valueBase64. `plimsoll import` publishes the lines again. Several partitions are merged by time, and each line \
 names its own. With --data that needs room for the export in TMPDIR.
 
@@ -128,7 +127,9 @@ fn online(args: &Args) -> Result<Summary, Failure> {
     let logs = partitions::logs(&mut client, topic)?;
     let requested = logs_between(topic, &logs, args.from, args.to)?;
     let mut scans = Scan::plan(&mut client, requested, args.from, args.to, args.wait.unwrap_or(Patience::DEFAULT))?;
-    let mut export = Export::open(args, needs_positions(topic, &logs), scans.iter().map(Scan::size).sum())?;
+    let has_priorities = logs.iter().any(|log| log.partition > 0) && partitions::has_priorities(&mut client, topic)?;
+    let size = scans.iter().map(Scan::size).sum();
+    let mut export = Export::open(args, needs_positions(topic, &logs), has_priorities, size)?;
     read_logs(&mut client, &mut scans, &mut export)?;
     export.summary.stops = Stop::all(&scans);
     let summary = export.finish()?;
@@ -197,7 +198,7 @@ fn offline(args: &Args, data: &Path) -> Result<Summary, Failure> {
         return Err(Failure::Directory(error.clone()));
     }
     let bytes = opened.iter().map(|(_, files)| files.as_ref().map_or(0, Topic::bytes)).sum();
-    let mut export = Export::open(args, needs_positions(topic, &logs), bytes)?;
+    let mut export = Export::open(args, needs_positions(topic, &logs), directory.has_priorities(topic), bytes)?;
     let mut merge = Merge::new(opened.len());
     let mut spool = if opened.len() > 1 { Some(Spool::create()?) } else { None };
     for (log, files) in opened {
@@ -278,6 +279,8 @@ struct Export<'a> {
     args: &'a Args,
     out: Target,
     bar: ProgressBar,
+    /// Each partition of the topic is a priority.
+    has_priorities: bool,
     summary: Summary,
 }
 
@@ -296,24 +299,25 @@ struct Summary {
 
 impl Export<'_> {
     /// `size` is what the progress counts to.
-    fn open(args: &Args, shows_positions: bool, size: u64) -> Result<Export<'_>, Failure> {
+    fn open(args: &Args, shows_positions: bool, has_priorities: bool, size: u64) -> Result<Export<'_>, Failure> {
         let out = Target::open(args.output.as_deref()).map_err(|error| cannot_write(args.output.as_deref(), error))?;
         // Lines of messages on the same terminal would destroy the bar, and with --json standard error has one object.
         let is_visible = !args.json && (args.output.is_some() || !std::io::stdout().is_terminal());
         let unit = if args.data.is_some() { Unit::Bytes } else { Unit::Messages };
         let bar = if is_visible { progress::begin("export", unit, size) } else { ProgressBar::hidden() };
-        Ok(Export { args, out, bar, summary: Summary { shows_positions, ..Summary::default() } })
+        Ok(Export { args, out, bar, has_priorities, summary: Summary { shows_positions, ..Summary::default() } })
     }
 
     /// Counts a message, and makes its line.
     fn line(&mut self, log: Option<u64>, partition: u32, mut record: Record<'_>) -> Result<Line, Failure> {
         record.log = log;
         record.partition = self.summary.shows_positions.then_some(partition);
+        record.priority = (self.has_priorities && partition > 0).then_some(partition);
         self.summary.messages += 1;
         if let Some(offset) = record.offset {
             self.summary.ranges.add(Position::new(partition, offset), 1);
         }
-        let mut text = serde_json::to_vec(&record)?;
+        let mut text = escape::json(&serde_json::to_string(&record)?).into_bytes();
         text.push(b'\n');
         Ok(Line { time_ms: record.time.unwrap_or(0), text })
     }

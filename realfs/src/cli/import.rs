@@ -47,7 +47,7 @@ Examples:
   kcat -C -b kafka:9092 -t orders -e -q -J | plimsoll import --topic orders
   echo '{\"key\":\"17\",\"value\":\"paid\"}' | plimsoll import --topic orders
 
-The messages get new offsets, each in the partition of its key. Key, headers and value stay as they are. The time of \
+The messages get new offsets, each in the partition of its key. Key, headers, value and priority stay as they are. The time of \
 a message is kept as the time that its publisher chose (`sent`), unless it has such a time.
 
 A record from kcat keeps its partition, so create the topic with as many partitions as it has in Kafka. A topic with \
@@ -55,7 +55,7 @@ one partition takes all records.
 
 If an import was interrupted, run it again: messages that the topic has already are left out. They are found by the \
 log (from kcat: topic and partition) and the offset in each line, and compared with it. That needs the right to \
-consume. A line without log and offset is published each time. Run one import into a topic at a time.
+consume. A line without log and offset is published each time, unless it has an id. Run one import into a topic at a time.
 
 Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {
@@ -69,7 +69,7 @@ pub(crate) struct Args {
     /// fast that its queue is full
     #[arg(long, value_name = "N", default_value_t = IN_FLIGHT, value_parser = clap::value_parser!(u32).range(1..=1000))]
     in_flight: u32,
-    /// Put each record from kcat into the partition of its key, instead of the one that it had in Kafka
+    /// Put each message into the partition of its key, whichever priority it had, or partition in Kafka
     #[arg(long)]
     by_key: bool,
     /// For a compacted topic: also publish the lines whose keys were written or deleted since
@@ -124,6 +124,14 @@ fn import(args: &Args) -> Result<i32, Failure> {
         client = args.at.connection.connect()?;
     }
     let compacted = CompactedKeys::of(&mut client, &name)?;
+    let priorities = match has_partitions && partitions::has_priorities(&mut client, &name)? {
+        // The name of a partition has chosen the priority.
+        _ if args.by_key || (!has_partitions && client.partitions(&name)?.iter().any(|it| it.index > 0)) => {
+            Priorities::Dropped
+        }
+        true => Priorities::OfLineOrPartition,
+        false => Priorities::OfLine,
+    };
     let size = args.file.as_ref().and_then(|path| path.metadata().ok()).map_or(0, |metadata| metadata.len());
     // With --json standard error has one object.
     let bar = if args.json { ProgressBar::hidden() } else { progress::begin("import", Unit::Bytes, size) };
@@ -131,7 +139,8 @@ fn import(args: &Args) -> Result<i32, Failure> {
     let mut topic = Topic::new(publisher, args.level.level(), logs, compacted, bar.clone());
     topic.overwrites = args.overwrite;
     let keeps_partitions = has_partitions && !args.by_key;
-    let mut import = Import { topic, keeps_partitions, letters_of, payload_bytes_max, without_origin: 0, line: 0 };
+    let mut import =
+        Import { topic, keeps_partitions, priorities, letters_of, payload_bytes_max, without_origin: 0, line: 0 };
     let stopped = import.lines(bar.wrap_read(input)).err();
     let Import { mut topic, without_origin, line, .. } = import;
     // This waits for the messages before a wrong line.
@@ -257,14 +266,25 @@ fn explain_missing_log(client: &mut Client, topic: &str, error: Error) -> Failur
     error.into()
 }
 
+/// Which priority a message gets.
+#[derive(Clone, Copy)]
+enum Priorities {
+    Dropped,
+    /// The topic has none, so it refuses a line with one.
+    OfLine,
+    /// The topic has priorities. Only `export` writes them, and other readers show them as the partition.
+    OfLineOrPartition,
+}
+
 struct Import {
     topic: Topic,
     /// Whether a record from kcat goes to the partition that it had in Kafka.
     keeps_partitions: bool,
+    priorities: Priorities,
     /// The topic with several partitions whose dead letters are the target, if there is one.
     letters_of: Option<String>,
     payload_bytes_max: u64,
-    /// Messages whose line doesn't say where they come from.
+    /// Messages whose line has no id, and doesn't say where they come from.
     without_origin: u64,
     /// The number of the last line that was read. The first one is 1.
     line: u64,
@@ -291,6 +311,11 @@ impl Import {
         if !self.keeps_partitions {
             line.target = None;
         }
+        match self.priorities {
+            Priorities::Dropped => line.priority = 0,
+            Priorities::OfLineOrPartition if line.priority == 0 => line.priority = line.partition.unwrap_or(0),
+            Priorities::OfLine | Priorities::OfLineOrPartition => {}
+        }
         if self.topic.has(&line)? || self.topic.has_replaced(&line)? {
             return Ok(());
         }
@@ -308,7 +333,7 @@ impl Import {
                  max-message-bytes, or start the broker with a larger --max-payload"
             )));
         }
-        self.without_origin += u64::from(line.origin.is_none());
+        self.without_origin += u64::from(line.origin.is_none() && line.written_id.is_none());
         self.topic.publish(line)
     }
 }

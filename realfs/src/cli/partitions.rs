@@ -5,6 +5,7 @@
 
 use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::format::layout;
+use plimsoll_core::settings::Setting;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A partition, or a topic that has only one.
@@ -22,6 +23,12 @@ pub(crate) fn logs(client: &mut Client, topic: &str) -> Result<Vec<Log>, Error> 
         return Ok(vec![Log { name: topic.to_owned(), partition: 0 }]);
     }
     Ok(listed.into_iter().map(|log| Log { name: log.name, partition: log.index }).collect())
+}
+
+/// Whether the partitions of a topic are priorities.
+pub(crate) fn has_priorities(client: &mut Client, topic: &str) -> Result<bool, Error> {
+    let requested = Setting::Priorities.definition().name;
+    Ok(client.settings(topic)?.iter().any(|(name, value, _)| name == requested && value != "0"))
 }
 
 /// Removes the damaged ones of several logs. A command shows the others, and then fails with the returned error.

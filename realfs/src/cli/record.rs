@@ -14,6 +14,9 @@ pub(crate) struct Record<'a> {
     /// Its partition, if the export is of a topic that has several.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) partition: Option<u32>,
+    /// Its priority, if that is not 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) priority: Option<u32>,
     /// Its offset in the log that it comes from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) offset: Option<u64>,

@@ -31,10 +31,9 @@ impl Format {
                 out.write_all(escape::matching(message.value, |c| c != '\t' && escape::is_control(c)).as_bytes())?
             }
             Format::Text => out.write_all(message.value)?,
-            Format::Json if is_terminal => {
+            Format::Json => {
                 out.write_all(escape::json(&serde_json::to_string(&Json::new(message, partition))?).as_bytes())?
             }
-            Format::Json => serde_json::to_writer(&mut *out, &Json::new(message, partition))?,
         }
         out.write_all(b"\n")
     }

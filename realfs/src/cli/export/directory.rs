@@ -6,6 +6,7 @@ use crate::cli::partitions::Log;
 use plimsoll_core::damage::repair::Records;
 use plimsoll_core::format::topic_file::TopicToml;
 use plimsoll_core::format::{layout, names};
+use plimsoll_core::settings::Setting;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
@@ -42,6 +43,11 @@ impl Directory {
         }
         logs.retain(|log| layout::is_topic_name(&folder(&log.name)) && self.root.join(self.dir_of(&log.name)).is_dir());
         if logs.is_empty() { Err(self.no_topic(topic)) } else { Ok(logs) }
+    }
+
+    /// Whether the partitions of this topic are priorities.
+    pub(super) fn has_priorities(&self, topic: &str) -> bool {
+        self.toml(&folder(topic)).is_some_and(|toml| toml.settings.get(Setting::Priorities) > Some(0))
     }
 
     /// The directory of a log, relative to the root. Partition 0 is stored under the name of its topic.

@@ -3,7 +3,7 @@
 use super::super::record::Content;
 use super::ids::{Id, Origin};
 use super::kcat;
-use crate::json::{Headers, Nulls, Payload};
+use crate::json::{self, Headers, Nulls, Payload};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
@@ -19,10 +19,14 @@ pub(super) struct Line {
     pub(super) partition: Option<u32>,
     /// The partition that must get it. `None`: its key decides.
     pub(super) target: Option<u32>,
+    pub(super) priority: u32,
     pub(super) time_ms: Option<i64>,
     pub(super) sent_ms: Option<i64>,
+    /// The id that the message had in its source.
     pub(super) id: Option<Id>,
     pub(super) id_text: Option<String>,
+    /// The id with which a line without an origin asks to be published.
+    pub(super) written_id: Option<String>,
     pub(super) content: Content,
 }
 
@@ -33,23 +37,45 @@ impl Line {
             Err(_) if kcat::is_record(text) => return Line::parse_kcat(number, text),
             fields => fields?,
         };
-        let value = bytes("value", fields.value, fields.value_base64, fields.value_hex)?;
+        let mut nulls = fields.nulls.for_client();
+        nulls.value |= matches!(fields.value, Some(None));
+        let plain_value = fields.value.map(|value| value.unwrap_or(Payload(Vec::new())));
+        let value = bytes("value", plain_value, fields.value_base64, fields.value_hex)?;
         let content = Content {
             key: bytes("key", fields.key, fields.key_base64, fields.key_hex)?,
             headers: fields.headers.map(headers).transpose()?.unwrap_or_default(),
-            value: value.ok_or(r#"a message needs a value or valueBase64; an empty one is "value":"""#)?,
-            nulls: fields.nulls.for_client(),
+            value: value
+                .ok_or(r#"a message needs a value or valueBase64; "value":"" is empty, and null a deletion"#)?,
+            nulls,
         };
-        let id = fields.id.as_ref().and_then(|id| id.split_once(':'));
+        if fields.id.as_deref() == Some("") {
+            return Err("the id is empty; leave it out to publish without one".into());
+        }
+        let mut id_text = fields.id_text.filter(|text| !text.is_empty());
+        let id = match fields.id.as_deref().map(json::id) {
+            Some(plimsoll_client::Id::Numbers(numbers)) => Some(numbers),
+            _ => {
+                id_text = fields.id.clone().or(id_text);
+                None
+            }
+        };
+        let origin = fields.log.zip(fields.offset).map(|(log, offset)| Origin { log, offset });
+        // A line with an offset was printed by a reader. Its id tells of the source, and can be that of a retry.
+        let written_id = match fields.offset {
+            None => id_text.take().or(fields.id),
+            Some(_) => None,
+        };
         Ok(Line {
             number,
-            origin: fields.log.zip(fields.offset).map(|(log, offset)| Origin { log, offset }),
+            origin,
             partition: fields.partition,
             target: None,
+            priority: fields.priority,
             time_ms: fields.time,
             sent_ms: fields.sent.or(fields.time),
-            id: id.and_then(|(producer, sequence)| producer.parse().ok().zip(sequence.parse().ok())),
-            id_text: fields.id_text.filter(|text| !text.is_empty()),
+            id,
+            id_text,
+            written_id,
             content,
         })
     }
@@ -63,11 +89,13 @@ impl Line {
             partition: Some(record.partition),
             // Kafka's producers choose the partition, and not all by the same hash of the key.
             target: Some(record.partition),
+            priority: 0,
             // They also choose the time, so it does not tell where to search for an earlier import.
             time_ms: None,
             sent_ms: record.ts,
             id: None,
             id_text: None,
+            written_id: None,
             content: record.into_content()?,
         })
     }
@@ -81,7 +109,9 @@ fn describe(error: &serde_json::Error) -> String {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Fields<'a> {
-    value: Option<Payload>,
+    /// `Some(None)` is `null`.
+    #[serde(default, deserialize_with = "json::present")]
+    value: Option<Option<Payload>>,
     #[serde(rename = "valueBase64")]
     value_base64: Option<String>,
     value_hex: Option<String>,
@@ -104,6 +134,8 @@ struct Fields<'a> {
     offset: Option<u64>,
     /// The key decides where a message goes, because the topic can have another number of partitions.
     partition: Option<u32>,
+    #[serde(default)]
+    priority: u32,
     #[serde(rename = "position")]
     _position: Option<String>,
     #[serde(rename = "deliveries")]
@@ -188,7 +220,7 @@ mod tests {
             (r#"{"value":"x""#, "at column 12"),
             (r#"{"valu":"x"}"#, "unknown field `valu`"),
             ("{}", "needs a value"),
-            (r#"{"value":null}"#, "an empty one is"),
+            (r#"{"value":"x","id":""}"#, "the id is empty"),
             (r#"{"value":"x","valueBase64":"eA=="}"#, "only one of value, valueBase64"),
             (r#"{"valueBase64":"?"}"#, "valueBase64 is not base64: "),
             (r#"{"value_hex":"f"}"#, "value_hex is not hex: "),

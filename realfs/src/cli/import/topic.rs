@@ -17,6 +17,7 @@ use super::ledger::Ledger;
 use super::line::Line;
 use super::reader::Reader;
 use super::replaced::{CompactedKeys, compaction_key};
+use crate::json;
 use indicatif::ProgressBar;
 use plimsoll_client::wire::encode_publish;
 use plimsoll_client::{Error, Level, Position, Publication, Publisher, TopicStatus};
@@ -385,7 +386,8 @@ impl Topic {
             headers,
             nulls,
             sent_ms: line.sent_ms,
-            id: id.map(Into::into),
+            id: id.map(Into::into).or(line.written_id.as_deref().map(json::id)),
+            priority: line.priority,
             earlier_id: line.id_text.as_deref(),
             ..Publication::new(value)
         };
@@ -433,7 +435,7 @@ impl Topic {
             }
         }
         for (sent, position) in duplicates {
-            if self.is_import_of(&sent.line, position)? {
+            if sent.line.written_id.is_some() || self.is_import_of(&sent.line, position)? {
                 self.leave_out(position);
                 continue;
             }
