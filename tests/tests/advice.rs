@@ -46,13 +46,16 @@ fn consumers_explain_why_they_get_no_further() {
 fn a_setting_that_would_not_do_what_it_says_is_refused() {
     let shell = Shell::new(&[]);
     shell.ends("plimsoll queue create q --max-deliveries 0", 2, "only once");
-    shell.ends("plimsoll queue create q --concurrency 0", 2, "queue pause");
+    shell.ends("plimsoll queue create q --concurrency 0", 2, "pause the queue");
     shell.ends("plimsoll queue create q --retry-max 1m", 1, "no effect without retry");
     shell.ok("plimsoll queue create q --rate 5");
     shell.ok("plimsoll queue alter q --rate-period 1m");
     shell.ends("plimsoll queue alter q --rate off --rate-period 2m", 1, "no effect without rate");
     shell.ends("plimsoll schedule set s --cron '*/90 * * * *' x", 1, "the step 90 exceeds the minute");
-    shell.ends("plimsoll serve --data unused --takeover-after 5s", 2, "no effect without --pair");
+    for setting in ["--takeover-after 5s", "--pair-listen 127.0.0.1:0", "--pair-founder one:7717"] {
+        shell.ends(&format!("plimsoll serve --data unused {setting}"), 2, "no effect without --pair");
+    }
+    shell.ends("plimsoll serve --data unused --tls-common-name on", 2, "no effect without --tls-client-ca");
 }
 
 #[test]

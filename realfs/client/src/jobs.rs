@@ -181,7 +181,8 @@ impl<T: Transport> Session<T> {
         for (name, value) in settings {
             let mut all = listed.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain(UNLISTED);
             let held = all.find(|(other, _)| other == name).map_or("default", |(_, held)| held);
-            if *value != "default" && *value != held {
+            let as_listed = if *value == "off" { "0" } else { value };
+            if as_listed != "default" && as_listed != held {
                 return Err(Error::Broker(BrokerError {
                     code: Code::BadRequest.as_str().into(),
                     fields: format!("cause={}", Cause::OtherSettings.as_str()),

@@ -6,7 +6,7 @@ use super::place::each_partition;
 use super::purge::{PurgeArgs, purge};
 use super::table::Table;
 use super::topic_settings::{Flag, flags};
-use super::{escape, topic_names, topics};
+use super::{escape, partitions, topic_names, topics};
 use crate::text::borrowed;
 use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
@@ -189,11 +189,6 @@ fn create(args: &CreateArgs) -> Result<(), Failure> {
     }
 }
 
-fn has_priorities(client: &mut Client, topic: &str) -> Result<bool, Error> {
-    let requested = Setting::Priorities.definition().name;
-    Ok(client.settings(topic)?.iter().any(|(name, value, _)| name == requested && value != "0"))
-}
-
 fn alter(args: &AlterArgs) -> Result<(), Failure> {
     if args.words.0.is_empty() {
         let flags = flags().map(|flag| format!("--{}", flag.name)).collect::<Vec<_>>().join(", ");
@@ -203,7 +198,7 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
     let counts = [Setting::Partitions, Setting::Priorities].map(|setting| setting.definition().name);
     let sets_partitions = args.words.0.iter().any(|(name, _)| counts.contains(name));
     let count_before = if sets_partitions { client.partitions(&args.topic)?.len() } else { 0 };
-    let had_priorities = sets_partitions && has_priorities(&mut client, &args.topic)?;
+    let had_priorities = sets_partitions && partitions::has_priorities(&mut client, &args.topic)?;
     client.alter(&args.topic, &borrowed(&args.words.0), args.force)?;
     if sets_partitions {
         let logs = client.partitions(&args.topic)?;
@@ -212,7 +207,7 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
         }
         warn_of_missing_queues(&mut client, &args.topic)?;
         warn_of_missing_groups(&mut client, &args.topic)?;
-        match (had_priorities, has_priorities(&mut client, &args.topic)?) {
+        match (had_priorities, partitions::has_priorities(&mut client, &args.topic)?) {
             (false, true) if count_before > 1 => {
                 complain("topic alter", "warning: its partitions are priorities now, and keys no longer choose them");
             }

@@ -48,7 +48,7 @@ impl Flag {
     /// # Errors
     /// Half a sentence that says what it must be.
     pub(crate) fn set(self, settings: &mut Settings, text: &str) -> Result<(), String> {
-        values::check_zero(self.name, text)?;
+        crate::queue_settings::check_zero(self.name, text)?;
         let read = |row: &Definition, text: &str| values::number(row.unit, &(0..=row.max), text);
         let mut numbers = vec![0; self.rows.len()];
         match self.rows {

@@ -56,16 +56,6 @@ pub(crate) fn number(unit: Unit, range: &RangeInclusive<u64>, text: &str) -> Res
     unit.check(range, value).map(|()| value)
 }
 
-/// Refuses a 0 that looks like "none", as in Sidekiq's `retry: 0`, but would mean "no limit" for this flag.
-pub(crate) fn check_zero(flag: &str, text: &str) -> Result<(), String> {
-    let must = match flag {
-        "max-deliveries" => "must be 1 to deliver a job only once, or off to retry it for ever",
-        "rate" | "concurrency" => "must be at least 1, or off for no limit; `plimsoll queue pause` stops all jobs",
-        _ => return Ok(()),
-    };
-    if text.parse() == Ok(0) { Err(must.to_owned()) } else { Ok(()) }
-}
-
 fn in_units_of(nanoseconds: u128, text: &str) -> Result<u64, String> {
     let time = duration(text)?.as_nanos();
     if !time.is_multiple_of(nanoseconds) {

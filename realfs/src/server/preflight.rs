@@ -49,10 +49,25 @@ pub(super) fn settings(options: &ProcessOptions) -> Result<SecurityFiles, String
     }
     if options.pair.is_some() {
         pair_settings(options)?;
-    } else if options.takeover_after_ms > 0 {
-        return Err("--takeover-after has no effect without --pair; give both, or neither".into());
     }
+    check_effects(options)?;
     secure::read(options)
+}
+
+/// Refuses a setting that means something only together with another one.
+fn check_effects(options: &ProcessOptions) -> Result<(), String> {
+    let has_pair = options.pair.is_some();
+    for (setting, is_given, needed, is_there) in [
+        ("takeover-after", options.takeover_after_ms > 0, "pair", has_pair),
+        ("pair-listen", options.pair_listen.is_some(), "pair", has_pair),
+        ("pair-founder", options.pair_founder.is_some(), "pair", has_pair),
+        ("tls-common-name", options.trusts_common_name, "tls-client-ca", options.tls_client_authorities.is_some()),
+    ] {
+        if is_given && !is_there {
+            return Err(format!("--{setting} has no effect without --{needed}; give both, or neither"));
+        }
+    }
+    Ok(())
 }
 
 fn pair_settings(options: &ProcessOptions) -> Result<(), String> {

@@ -96,6 +96,7 @@ fn create_queue_refuses_other_settings() {
     }
     let same = [("retry-ms", "5000"), ("timeout-ms", "0"), ("rate-period-ms", "1000"), ("redis-lease", "max-lease")];
     assert_eq!(create(&same), Ok(false));
+    assert_eq!(create(&[("rate", "off")]), Ok(false));
 }
 
 #[test]

@@ -24,7 +24,7 @@ def create(
     if not opened.is_new and settings:
         held = UNLISTED | (yield from engine.ask(requests.configure(topic, queue, {})))
         for name, value in requests.as_sent(settings).items():
-            if value not in ("default", held.get(name)):
+            if ("0" if value == "off" else value) not in ("default", held.get(name)):
                 sentence = f"work queue {queue} exists already, with {name}={held.get(name)}; configure changes that"
                 raise Refused("BAD_REQUEST;cause=other-settings", sentence)
     return opened.is_new

@@ -29,6 +29,13 @@ from ._protocol import (
 
 T = TypeVar("T")
 Setting = Union[str, int]
+
+AMBIGUOUS_ZEROS = {
+    "max-deliveries": 'must be 1 to deliver a job only once, or "off" to retry it for ever',
+    "rate": 'must be at least 1, or "off" for no limit',
+    "concurrency": 'must be at least 1, or "off" for no limit',
+}
+"""For these settings 0 looks like "none", and would mean "no limit"."""
 Lease = Union[int, Literal["default"]]
 Offsets = list[Optional[int]]
 """One for each partition. `None`: the request has left that partition out."""
@@ -219,7 +226,10 @@ def as_sent(settings: Mapping[str, Setting]) -> dict[str, str]:
 def _setting(key: str, value: Setting) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
-    return word(key, formatted(value))
+    text = word(key, formatted(value))
+    if text == "0" and (advice := AMBIGUOUS_ZEROS.get(key.replace("_", "-"))):
+        raise ValueError(f"{key} {advice}")
+    return text
 
 
 def create(topic: str, settings: Mapping[str, Setting]) -> Request[None]:

@@ -18,9 +18,17 @@ class Blocking(Case):
             with self.assertRaisesRegex(Refused, "exists already.*configure") as raised:
                 client.create_queue("q", **settings)
             self.assertEqual(raised.exception.cause, "other-settings")
-        same = {"retry_ms": 5000, "lease_ms": 30_000, "timeout_ms": 0, "concurrency": 0, "rate": 0}
+        same = {"retry_ms": 5000, "lease_ms": 30_000, "timeout_ms": 0, "concurrency": "off", "rate": "off"}
         self.assertFalse(client.create_queue("q", rate_period_ms=1000, redis_lease="max-lease", **same))
         self.assertEqual(client.configure("q")["retry-ms"], "5000")
+
+    def test_a_zero_that_would_mean_no_limit_is_refused(self):
+        self.start()
+        client = self.connect()
+        for name in ["max_deliveries", "rate", "concurrency"]:
+            with self.assertRaisesRegex(ValueError, '"off"'):
+                client.create_queue("q", **{name: 0})
+        self.assertEqual(client.queues(), [])
 
     def test_without_a_lease_that_of_the_queue_holds(self):
         self.start()

@@ -6,7 +6,7 @@ use super::super::positions::Bound;
 use super::super::seek::seek_to;
 use super::super::table::Table;
 use super::super::{escape, hints, partitions, values};
-use crate::queue_settings::with_defaults;
+use crate::queue_settings::{check_zero, with_defaults};
 use clap::{Arg, ArgMatches, Command};
 use plimsoll_client::{Cause, Client, Error, SeekTo};
 use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting};
@@ -132,7 +132,7 @@ impl clap::FromArgMatches for Flags {
 }
 
 fn named_value(row: &'static QueueDefinition, text: &str) -> Result<NamedValue, String> {
-    values::check_zero(row.flag, text)?;
+    check_zero(row.flag, text)?;
     Ok((row, row.show(values::number(row.unit, &(0..=row.max), text)?)))
 }
 

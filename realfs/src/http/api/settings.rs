@@ -1,6 +1,8 @@
 //! The settings of a topic or a work queue as JSON.
 
 use crate::http::answer::HttpError;
+use crate::queue_settings::check_zero;
+use plimsoll_core::setting_table::{SettingRow, Unit};
 use serde_json::{Map, Value, json};
 use std::ops::RangeInclusive;
 
@@ -9,15 +11,16 @@ pub(super) fn shown(value: String) -> Value {
     value.parse::<u64>().map_or_else(|_| Value::from(value), Value::from)
 }
 
-/// The schema of a setting that is one of `words`, or without words one of `numbers`.
-pub(super) fn setting_schema(words: &[&str], numbers: &RangeInclusive<u64>, help: &str) -> Value {
-    let mut schema = match words {
+/// The schema of a setting that is one of its words, or without words one of `numbers`.
+pub(super) fn setting_schema<K>(row: &SettingRow<K>, numbers: &RangeInclusive<u64>) -> Value {
+    let mut schema = match row.words {
         [] => {
-            json!({"oneOf": [{"type": "integer", "minimum": numbers.start(), "maximum": numbers.end()}, {"const": "default"}]})
+            let words = if let Unit::Or(word, _) = row.unit { vec![word, "default"] } else { vec!["default"] };
+            json!({"oneOf": [{"type": "integer", "minimum": numbers.start(), "maximum": numbers.end()}, {"enum": words}]})
         }
         words => json!({"enum": words.iter().chain(&["default"]).collect::<Vec<_>>()}),
     };
-    schema["description"] = help.into();
+    schema["description"] = row.help.into();
     schema
 }
 
@@ -33,6 +36,7 @@ pub(super) fn pairs(settings: &Map<String, Value>) -> Result<Vec<(&str, String)>
                 return Err(HttpError::invalid(&format!("settings.{name}"), &message));
             }
         };
+        check_zero(name, &text).map_err(|must| HttpError::invalid(&format!("settings.{name}"), &must))?;
         pairs.push((name.as_str(), text));
     }
     Ok(pairs)
