@@ -38,6 +38,12 @@ RULES = [
     "which would break order=key",
     # Whether a setting has an effect depends on those that the queue has.
     "has no effect without",
+    "so a retry-ms of",
+    # Answers, which have the same schema, show 0 for these settings.
+    "or off to retry it for ever",
+    "or off for no limit",
+    # Ids are in all messages of a list, or in none.
+    "give an id to each message",
     # Whether an id is in use depends on earlier requests.
     "has this id, and another key or value",
     # Only the broker knows its time zones, its cron patterns, and where a page of a list has ended.

@@ -20,9 +20,9 @@ use std::time::{Duration, Instant};
 const BUDGET_KIB: u64 = 64 << 10;
 /// What the process needs beside it. The build for tests needs more than that for people.
 const BESIDE_KIB: u64 = 40 << 10;
-/// How much more memory than before may stay in use after an attack: caches that are full now, and what was created. A `CANCEL` of
-/// offset 50,000 in each of three work queues creates 10 MiB of that.
-const STAYS_KIB: u64 = 42 << 10;
+/// How much more memory than before may stay in use after an attack, beside what the broker counts in `--memory`: caches
+/// that are full now, and what was created.
+const STAYS_KIB: u64 = 24 << 10;
 
 /// How often the quiet client asks for `/healthz`, and how long that may take on a busy machine.
 const PROBE_INTERVAL: Duration = Duration::from_millis(500);
@@ -269,6 +269,7 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
     let address = broker.address();
     let mut quiet = Client::connect(address, Options::default()).expect("the broker listens");
     let middle_time = middle_time(address);
+    let counted_before_kib = counted_kib(&mut quiet);
     let mut usage = [Usage::of(broker.pid()); 3];
     let mut broken = Vec::new();
 
@@ -321,7 +322,7 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
     let deadline = Instant::now() + PATIENCE;
     loop {
         usage[2] = Usage::of(broker.pid());
-        let stays = usage[2].stays_after(usage[0]);
+        let stays = usage[2].stays_after(usage[0], counted_kib(&mut quiet).saturating_sub(counted_before_kib));
         if stays.is_empty() {
             break;
         }
@@ -395,16 +396,23 @@ impl Usage {
         }
     }
 
-    /// What has not gone back to where it was before an attack.
-    fn stays_after(self, before: Usage) -> Vec<&'static str> {
+    /// What has not gone back to where it was before an attack. `added_kib`: what the broker counts more since then.
+    fn stays_after(self, before: Usage, added_kib: u64) -> Vec<&'static str> {
         // Files of topics that were used stay open.
         let rows = [
-            (self.memory_kib > before.memory_kib + STAYS_KIB, "memory stays in use"),
+            (self.memory_kib > before.memory_kib + added_kib + STAYS_KIB, "memory stays in use"),
             (self.descriptors > before.descriptors + 32, "descriptors stay open"),
             (self.threads > before.threads, "threads stay"),
         ];
         rows.into_iter().filter_map(|(stays, what)| stays.then_some(what)).collect()
     }
+}
+
+/// How much of `--memory` is in use.
+fn counted_kib(client: &mut Client) -> u64 {
+    let all = client.metrics().expect("the broker answers the quiet client");
+    let (_, bytes) = all[0].fields.iter().find(|(name, _)| name == "memory_bytes").expect("it is among the first");
+    bytes.parse::<u64>().expect("it is a number") >> 10
 }
 
 /// When the message in the middle of the topic was stored, in milliseconds since 1970.

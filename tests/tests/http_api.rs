@@ -512,6 +512,43 @@ fn p16_a_text_in_the_body_is_the_same_id_as_in_the_header() {
 }
 
 #[test]
+fn p16_each_message_of_a_list_can_have_an_id() {
+    let (_data, broker, address) = started(&[]);
+    let publish = "POST /v1/topics/default/messages";
+    let list = |numbers: std::ops::Range<u64>| json!({"messages": Vec::from_iter(numbers.map(|n| json!({"id": format!("order-{n}"), "value": n})))});
+    done(&address, publish, &list(0..300));
+    let results = done(&address, publish, &list(0..1500))["results"].take();
+    let expected = (0..1500).map(|n| json!({"position": format!("0:{n}"), "duplicate": n < 300}));
+    assert_eq!(results, Value::from_iter(expected));
+
+    for (body, status, text) in [
+        (json!({"messages": [{"id": "a", "value": 1}, {"value": 2}]}), 400, "give an id to each message"),
+        (json!({"id": "all", "messages": [{"id": "a", "value": 1}]}), 400, "give an id to each message"),
+        (json!({"messages": [{"id": "order-0", "value": 0}, {"id": "order-1", "value": 7}]}), 400, "messages[1]"),
+    ] {
+        let refusal = ask(&address, publish, &body);
+        assert!(refusal.0 == status && refusal.1.to_string().contains(text), "{body}: {refusal:?}");
+    }
+    assert_eq!(broker.read_all("default").len(), 1500);
+}
+
+#[test]
+fn a_zero_that_would_mean_no_limit_is_refused_and_off_is_taken() {
+    let (_data, _broker, address) = started(&[]);
+    for (route, name) in [
+        ("PUT /v1/topics/default/queues/a", "max-deliveries"),
+        ("PUT /v1/topics/default/queues/b", "rate"),
+        ("PUT /v1/topics/t", "max-deliveries"),
+    ] {
+        let (status, refusal) = ask(&address, route, &json!({"settings": {name: 0}}));
+        assert!(status == 400 && refusal.to_string().contains("or off"), "{refusal}");
+        for _ in 0..2 {
+            done(&address, route, &json!({"settings": {name: "off"}}));
+        }
+    }
+}
+
+#[test]
 fn p6_a_fetch_with_an_ack_can_be_repeated() {
     let (_data, _broker, address) = started(&[]);
     done(&address, PUBLISH, &json!({"messages": [{"value": "a"}, {"value": "b"}]}));

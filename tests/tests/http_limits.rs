@@ -87,6 +87,26 @@ fn p22_a_wait_in_line_ends_with_a_message_or_at_its_time() {
 }
 
 #[test]
+fn p13_hundreds_of_followers_get_large_messages_in_little_memory() {
+    let (_data, broker, address) = started(&["--memory", "128MiB"]);
+    let follow = |query| BufReader::new(send(&address, &http_request(&format!("GET /v1/topics/default/{query}"), "")));
+    let mut followers = Vec::from_iter(["events?offset=0", "events?cursor=start"].repeat(100).into_iter().map(follow));
+    let read_until = |follower: &mut BufReader<TcpStream>, text: &str| {
+        assert!(follower.lines().any(|line| line.unwrap().contains(text)), "{text}");
+    };
+    followers.iter_mut().for_each(|follower| read_until(follower, "no message yet"));
+    let before_kib = peak_kib(broker.pid());
+    done(&address, PUBLISH, &json!({"value": "x".repeat(900_000) + "the end"}));
+    std::thread::scope(|scope| {
+        for follower in &mut followers {
+            scope.spawn(|| read_until(follower, "xxxxx"));
+        }
+    });
+    let grown_kib = peak_kib(broker.pid()) - before_kib;
+    assert!(grown_kib < 96 << 10, "{grown_kib} KiB");
+}
+
+#[test]
 fn p13_beyond_the_limit_of_connections_probes_are_answered_and_others_refused() {
     let (_data, broker, address) = started(&["--memory", "16MiB"]);
     let large = json!({"value": "x".repeat(900_000)});

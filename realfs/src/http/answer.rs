@@ -54,13 +54,14 @@ impl Answer {
         Answer::new(TEXT, text)
     }
 
+    /// The fields of each object are in alphabetical order.
     pub(super) fn json(value: &impl Serialize) -> Answer {
         Answer::of_value(&json!(value))
     }
 
-    /// As [`Answer::json`], without a copy of the tree.
-    pub(super) fn of_value(value: &Value) -> Answer {
-        Answer::new(JSON, format!("{value}\n"))
+    /// As [`Answer::json`], without a copy of the tree, for a value that has them in that order already.
+    pub(super) fn of_value(value: &impl Serialize) -> Answer {
+        Answer::new(JSON, serde_json::to_string(value).expect("it can be written") + "\n")
     }
 }
 

@@ -22,7 +22,7 @@ const CONNECTIONS_MIN: u64 = 64;
 const ANSWER_BYTES_MIN: u64 = 16 << 20;
 /// So many connections are kept from waiting for messages, or a quarter if that is less.
 const CONNECTIONS_WITHOUT_WAIT: u64 = 64;
-/// The broker can count 240 KB for a connection that waits. If these exceeded the share of clients, it would close some.
+/// The message that ends a wait in the broker arrives before there is memory for it, and can have a megabyte.
 const BUDGET_OF_WAIT: u64 = 8 << 20;
 /// A request is refused when nobody has got a turn for so long, or when it has waited so many times as long.
 const STANDSTILL: Duration = Duration::from_secs(3);
@@ -42,7 +42,6 @@ pub(super) struct Capacity {
     /// Requests that wait for messages in the broker. See `api/waiting.rs`.
     pub(super) direct_waits: Arc<Share>,
     pub(super) shared_waits: Arc<Share>,
-    pub(super) followers: Arc<Share>,
     pub(super) answers: Arc<Share>,
     /// Answers too. They have their own share, so that slow readers of messages don't blind the monitoring.
     pub(super) metrics: Arc<Share>,
@@ -55,8 +54,8 @@ impl Capacity {
         let share = |users, limit| Arc::new(Share::new(users, limit, log));
         let of_memory =
             |users, divisor, min, max| share(users, Limit::Memory { memory: memory.clone(), divisor, min, max });
-        // A fifth each for requests, two kinds of waits, followers and idle connections.
-        let fifth = (descriptors.broker_connections / 5).max(1);
+        // A quarter each for requests, two kinds of waits, and idle connections.
+        let quarter = (descriptors.broker_connections / 4).max(1);
         let places = |users, count: usize| share(users, Limit::Places(count as u64));
         let waits = |max: usize| {
             share("requests that wait in the broker", Limit::Waits { memory: memory.clone(), max: max as u64 })
@@ -68,15 +67,14 @@ impl Capacity {
             connections,
             spare_connections: places("connections beyond the limit", descriptors.spare_connections),
             bodies: of_memory("bodies of requests", 16, 0, u64::MAX),
-            requests: places("requests that are being carried out", fifth),
+            requests: places("requests that are being carried out", quarter),
             // With the requests they stay below the default of --max-per-address.
-            direct_waits: waits(fifth.div_ceil(4) * 3),
-            shared_waits: waits(fifth),
-            followers: places("clients that follow a topic", fifth),
+            direct_waits: waits(quarter.div_ceil(4) * 3),
+            shared_waits: waits(quarter),
             answers: of_memory("answers", 16, ANSWER_BYTES_MIN, u64::MAX),
             // It does not grow with --memory.
             metrics: of_memory("unread answers of /metrics", u64::MAX, ANSWER_BYTES_MIN, u64::MAX),
-            idle_connections: fifth,
+            idle_connections: quarter,
         }
     }
 }

@@ -77,7 +77,7 @@ use measures::Measures;
 use plimsoll_core::effect::{FieldValue, Report};
 use server::Site;
 use std::io;
-use std::net::TcpListener;
+use std::net::{TcpListener, ToSocketAddrs};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -112,7 +112,11 @@ pub(crate) struct Options<'a> {
 /// # Errors
 /// The address was given and can't be used. The text says why.
 pub(crate) fn listen(address: &HttpAddress, log: LogFormat) -> io::Result<Option<TcpListener>> {
-    match (address.text(), TcpListener::bind(address.text().unwrap_or_default())) {
+    let bind = |text: &str| {
+        let all: Vec<_> = text.to_socket_addrs()?.map(crate::server::for_this_kernel).collect();
+        TcpListener::bind(all.as_slice())
+    };
+    match (address.text(), bind(address.text().unwrap_or_default())) {
         (None, _) => Ok(None),
         (Some(_), Ok(listener)) => crate::server::lengthen_backlog(&listener).map(|()| Some(listener)),
         (Some(text), Err(error)) if *address == HttpAddress::Default => {

@@ -61,8 +61,8 @@ pub(super) async fn publish(call: PageCall) -> Result<Done, HttpError> {
     call.actions().sign_in().await?;
     let mut request = Vec::new();
     encode_publish(&mut request, &topic, Level::Default, &Publication { nulls: &nulls, ..message })?;
-    let refused = |error: &Error| if error.is(Code::Halted) { HttpError::unknown() } else { HttpError::of(error) };
-    let stored = call.actions().publish(Level::Default, request, refused).await?;
+    let refused = |_, error: &Error| if error.is(Code::Halted) { HttpError::unknown() } else { HttpError::of(error) };
+    let stored = call.actions().publish(Level::Default, vec![request], refused).await?.remove(0);
     let (partition, offset) = (stored.position.partition, stored.position.offset);
     Ok(Done {
         answer: json!({ "partition": partition, "offset": offset, "level": stored.level.as_str() }),

@@ -209,7 +209,7 @@ fn status_json(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, H
 fn console_json(gateway: &Gateway, request: &CompleteRequest) -> Result<Answer, HttpError> {
     let taken = measured(gateway, request, Detail::Console)?;
     let mut status = status::write(&taken);
-    status["console"] = taken.console.clone().into();
+    status.set("console", taken.console.clone());
     Ok(Answer::of_value(&status))
 }
 

@@ -107,7 +107,8 @@ async fn metrics(State((status, data)): Standby) -> Answer {
 async fn status_json(State((status, data)): Standby) -> Answer {
     let (state, pair) = status.get();
     let mut json = status::write(&Measurement { all: measure((state, pair), &data), console: None, trouble: None });
-    (json["state"], json["reason"]) = ("standby".into(), reason(state).into());
+    json.set("state", "standby");
+    json.set("reason", reason(state));
     Answer::json(&json)
 }
 

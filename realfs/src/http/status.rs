@@ -3,11 +3,31 @@
 use super::family::Family;
 use super::measures::{FAMILIES, Measurement};
 use plimsoll_client::{Code, Measured};
+use serde::Serialize;
+use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 
 /// One object with an entry for each kind of thing: an object, or a list where there can be several.
-pub(super) fn write(taken: &Measurement) -> Value {
-    let mut status = Map::new();
+#[derive(Serialize)]
+pub(super) struct Status(BTreeMap<&'static str, Entry>);
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Entry {
+    Value(Value),
+    /// As text, because thousands of topics would take ten times as much as a tree (P13).
+    List(Vec<Box<RawValue>>),
+}
+
+impl Status {
+    pub(super) fn set(&mut self, name: &'static str, value: impl Into<Value>) {
+        self.0.insert(name, Entry::Value(value.into()));
+    }
+}
+
+pub(super) fn write(taken: &Measurement) -> Status {
+    let mut status = Status(BTreeMap::new());
     let state = match &taken.trouble {
         None => "serving",
         Some(error) if error.is(Code::Starting) => "starting",
@@ -15,21 +35,21 @@ pub(super) fn write(taken: &Measurement) -> Value {
         Some(error) if error.is(Code::Halted) => "halted",
         Some(_) => "silent",
     };
-    status.insert("state".into(), state.into());
-    status.insert("reason".into(), taken.trouble.as_ref().map(ToString::to_string).into());
+    status.set("state", state);
+    status.set("reason", taken.trouble.as_ref().map(ToString::to_string));
     for family in FAMILIES.iter().filter(|family| !family.labels.is_empty()) {
-        status.insert(family.scope.into(), json!([]));
+        status.0.insert(family.scope, Entry::List(Vec::new()));
     }
     for of in &taken.all {
         let Some(family) = FAMILIES.iter().find(|family| family.scope == of.scope) else { continue };
         let object = object(family, of);
-        match status.entry(family.scope).or_insert_with(|| json!({})) {
-            Value::Array(list) => list.push(object.into()),
-            Value::Object(known) => known.extend(object),
-            _ => unreachable!("a scope is a list or an object"),
+        match status.0.entry(family.scope).or_insert_with(|| Entry::Value(json!({}))) {
+            Entry::List(list) => list.push(to_raw_value(&object).expect("it can be written")),
+            Entry::Value(Value::Object(known)) => known.extend(object),
+            Entry::Value(_) => unreachable!("a scope is a list or an object"),
         }
     }
-    status.into()
+    status
 }
 
 fn object(family: &Family, of: &Measured) -> Map<String, Value> {

@@ -12,7 +12,7 @@ const ELSEWHERE: u64 = 64;
 const HTTP_CONNECTIONS_MAX: u64 = 1 << 16;
 const SPARE_CONNECTIONS_MAX: u64 = 128;
 /// The most connections of HTTP to the broker. Each has both ends of a socket, and one end a second time for tokio.
-const BROKER_CONNECTIONS_MAX: u64 = 640;
+const BROKER_CONNECTIONS_MAX: u64 = 512;
 const DESCRIPTORS_OF_BROKER_CONNECTION: u64 = 3;
 /// HTTP gets more than a sixth of the descriptors only if files keep so many.
 const FILES_BESIDE_HTTP: u64 = 1024;
@@ -106,7 +106,7 @@ mod tests {
         assert_eq!(DescriptorLimits::of(1 << 20, 1216).sockets, 1216);
         assert_eq!(DescriptorLimits::of(1 << 20, 1216).http.connections, 1 << 16);
         assert!(DescriptorLimits::of(16_384, 1216).http.connections > 5000);
-        assert_eq!(DescriptorLimits::of(8192, 1216).http.broker_connections, 608);
+        assert_eq!(DescriptorLimits::of(8192, 1216).http.broker_connections, 512);
         for limit in 0..30_000 {
             let DescriptorLimits { sockets, http, files } = DescriptorLimits::of(limit, 20_000);
             assert!(sockets >= 1 && http.connections >= 1 && files >= 1, "{limit}");

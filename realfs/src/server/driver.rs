@@ -24,6 +24,7 @@ use super::handshake::{CertificateNames, ToldRefusals};
 use super::link::{Link, LinkNews};
 use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
+use super::memory::FreedMemory;
 use super::net::{self, Connection};
 use super::options::{ProcessOptions, ReloadedSettings, SettingsLoader};
 use super::partner_probe::PartnerProbe;
@@ -152,6 +153,7 @@ pub(super) struct Driver<'a> {
     /// Closed connections whose input is dropped, and until when.
     lingering: BTreeMap<Token, (SharedSocket, u64)>,
     polling: Polling,
+    freed_memory: FreedMemory,
     /// When the broker was told something last, or the loop looked for events.
     told_ns: u64,
     /// When the loop has last looked for events of the kernel.
@@ -238,6 +240,7 @@ impl<'a> Driver<'a> {
             untold: Vec::new(),
             lingering: BTreeMap::new(),
             polling: Polling::default(),
+            freed_memory: FreedMemory::default(),
             told_ns: 0,
             looked_ns: monotonic_ns(),
             retry_ns: None,
@@ -286,7 +289,7 @@ impl<'a> Driver<'a> {
             self.wake();
             self.complete();
             self.retry();
-            self.replace_copies();
+            self.tell_of_changed_copies();
             if let Some(is_running) = self.partner_probe.poll(self.broker.former_partner()) {
                 self.tell(Event::Link(LinkEvent::Probed { is_running }));
             }
@@ -308,6 +311,9 @@ impl<'a> Driver<'a> {
             self.backend.disk.run_deferred();
             self.backend.disk.close_unused(self.told_ns);
             self.give_to_workers();
+            if self.freed_memory.is_due(self.broker.memory_bytes(), self.told_ns) {
+                memory::release_free();
+            }
             if self.backend.disk.has_completions() && self.told_ns < self.looked_ns + STEP_NS {
                 continue;
             }
@@ -370,11 +376,17 @@ impl<'a> Driver<'a> {
         }
     }
 
-    fn replace_copies(&mut self) {
+    fn tell_of_changed_copies(&mut self) {
         while self.backend.ready
             && let Some((copy, found)) = self.backend.copies.next_replacement()
         {
             self.broker.replace_copy(copy, found);
+            self.tell(Event::Wake);
+        }
+        if self.backend.ready
+            && let Some((store, reason)) = self.backend.copies.changed_deletion_refusal()
+        {
+            self.broker.set_deletion_refusal(store, reason.as_deref());
             self.tell(Event::Wake);
         }
     }
@@ -766,9 +778,7 @@ impl<'a> Driver<'a> {
         if let Some((until, _)) = self.handshakes.front() {
             also(*until);
         }
-        if let Some(at) = self.retry_ns {
-            also(at);
-        }
+        self.retry_ns.into_iter().chain(self.freed_memory.due_ns).for_each(&mut also);
         if let Some(at) = self.backend.disk.next_closing_ns() {
             also(at);
         }

@@ -12,12 +12,37 @@ pub(crate) fn budget(configured: u64) -> u64 {
     }
 }
 
-/// Returns free memory to the system. glibc would keep most of what a start with thousands of partitions has freed.
+/// Returns free memory to the system. glibc would keep most of what a start or a burst has freed.
 pub(crate) fn release_free() {
     #[cfg(target_env = "gnu")]
     // SAFETY: the call has no preconditions, and touches only memory that is free (malloc_trim(3)).
     unsafe {
         libc::malloc_trim(0);
+    }
+}
+
+/// Returns the memory of a burst to the system, once the broker has done without it for a while.
+#[derive(Default)]
+pub(super) struct FreedMemory {
+    /// The most that was in use since the last time.
+    peak_bytes: u64,
+    /// When it is returned, unless it is needed again before.
+    pub(super) due_ns: Option<u64>,
+}
+
+impl FreedMemory {
+    /// Whether to call [`release_free`] now. `used_bytes`: what the broker uses of its budget.
+    pub(super) fn is_due(&mut self, used_bytes: u64, now_ns: u64) -> bool {
+        const BURST_BYTES_MIN: u64 = 4 << 20;
+        const UNUSED_NS: u64 = 2_000_000_000;
+        self.peak_bytes = self.peak_bytes.max(used_bytes);
+        if self.peak_bytes - used_bytes < BURST_BYTES_MIN {
+            self.due_ns = None;
+        } else if now_ns >= *self.due_ns.get_or_insert(now_ns + UNUSED_NS) {
+            *self = FreedMemory { peak_bytes: used_bytes, due_ns: None };
+            return true;
+        }
+        false
     }
 }
 
@@ -50,6 +75,14 @@ fn limits_of_group(root: &Path, line: &str) -> Vec<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn memory_is_returned_once_after_a_burst_and_not_between_bursts() {
+        let mut freed = FreedMemory::default();
+        let used_mib = [1, 30, 1, 30, 1, 30, 2, 1, 1, 1, 1, 1];
+        let is_due = |(second, mib): &(u64, u64)| freed.is_due(mib << 20, second * 1_000_000_000);
+        assert_eq!(Vec::from_iter((0..).zip(used_mib).filter(is_due)), [(8, 1)]);
+    }
 
     #[test]
     fn the_smallest_limit_counts() {

@@ -62,7 +62,7 @@ pub(crate) use advertised_listeners::AdvertisedListener;
 pub(crate) use copies::address_of;
 pub(crate) use descriptors::{DescriptorLimits, HttpDescriptors, raise_limit};
 pub(crate) use directory::{Directory, is_free};
-pub(crate) use listener::lengthen_backlog;
+pub(crate) use listener::{for_this_kernel, lengthen_backlog};
 pub(crate) use local::{Connector, GatewayMemory, connect_as_operator};
 pub(crate) use memory::budget;
 pub(crate) use options::{HttpAddress, ProcessOptions, ReloadedSettings};

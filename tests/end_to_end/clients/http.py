@@ -73,7 +73,9 @@ class EventSource(Http):
     browser = None
 
     def subscribe(self, query=""):
-        self.browser = self.browser or Browser(self.lane.processes, f"http://{self.lane.proxy.address}/healthz")
+        if not self.browser:
+            self.browser, url = Browser(self.lane.processes), f"http://{self.lane.proxy.address}/healthz"
+            assert wait_until(lambda: self.browser.load(url)), f"Chromium can't load {url}"
         self.browser.evaluate(f"""
             var received = [], source = new EventSource("/v1/topics/{self.topic}/events{query}");
             source.onmessage = (event) => received.push(JSON.parse(event.data));
@@ -122,7 +124,7 @@ class Page(Http):
 
     def show_form(self):
         url = f"http://{self.lane.proxy.address}/"
-        self.browser = self.browser or Browser(self.lane.processes, url)
+        self.browser = self.browser or Browser(self.lane.processes)
         # After a failed load the browser may navigate at any moment, so no script runs until one has succeeded.
         self.is_loaded = self.is_loaded or self.browser.load(url)
         if not self.is_loaded:

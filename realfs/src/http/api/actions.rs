@@ -62,21 +62,33 @@ impl Actions<'_> {
         self.client().await.map(drop)
     }
 
-    /// Sends an encoded publish. `error` words an error of the broker.
+    /// Sends encoded publishes, and stops soon after one has failed. `refused` words the broker's error for the request
+    /// with an index.
     pub(crate) async fn publish(
         self,
         level: Level,
-        request: Vec<u8>,
-        refused: impl FnOnce(&Error) -> HttpError,
-    ) -> Result<Receipt, HttpError> {
+        requests: Vec<Vec<u8>>,
+        refused: impl Fn(usize, &Error) -> HttpError,
+    ) -> Result<Vec<Receipt>, HttpError> {
+        const IN_FLIGHT_MAX: usize = 256;
         let mut client = self.client().await?;
-        client.publish_encoded(level, &request).await?;
-        drop(request);
-        match client.recv_reply().await.expect("one publish is in flight") {
-            Ok(receipt) => Ok(receipt),
-            Err(error @ Error::Broker(_)) => Err(refused(&error)),
-            Err(_) => Err(HttpError::unknown()),
+        let (mut requests, mut receipts) = (requests.into_iter(), Vec::new());
+        while requests.len() > 0 {
+            for request in requests.by_ref().take(IN_FLIGHT_MAX) {
+                client.publish_encoded(level, &request).await?;
+            }
+            let mut failure = None;
+            while let Some(reply) = client.recv_reply().await {
+                match reply {
+                    Ok(receipt) => receipts.push(receipt),
+                    Err(_) if failure.is_some() => {}
+                    Err(error @ Error::Broker(_)) => failure = Some(refused(receipts.len(), &error)),
+                    Err(_) => failure = Some(HttpError::unknown()),
+                }
+            }
+            failure.map_or(Ok(()), Err)?;
         }
+        Ok(receipts)
     }
 
     /// For each log of a topic, the offset of the first message that was accepted at this time or later.

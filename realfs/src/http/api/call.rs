@@ -6,6 +6,7 @@ use super::pool::PooledConnection;
 use crate::http::answer::{CompleteRequest, HttpError};
 use crate::http::capacity::Held;
 use crate::http::{Gateway, body};
+use crate::json;
 use axum::extract::{FromRequestParts, Query};
 use bytes::Bytes;
 use hyper::StatusCode;
@@ -31,6 +32,7 @@ pub(super) struct Call {
     pub(super) names: Vec<String>,
     /// Among the requests that are being carried out, or later among those that wait.
     place: Held,
+    is_waiting: bool,
 }
 
 impl FromRequestParts<Arc<Gateway>> for Call {
@@ -47,7 +49,8 @@ impl FromRequestParts<Arc<Gateway>> for Call {
         let idempotency_key =
             head.headers.get_all("idempotency-key").iter().map(text_of).collect::<Vec<_>>().join(", ");
         let place = gateway.capacity.requests.take_or_refuse(1).await?;
-        Ok(Call { gateway: gateway.clone(), request, parameters, last_event, idempotency_key, names, place })
+        let gateway = gateway.clone();
+        Ok(Call { gateway, request, parameters, last_event, idempotency_key, names, place, is_waiting: false })
     }
 }
 
@@ -75,8 +78,11 @@ impl Call {
 
     /// Counts as a request that waits for messages from now on, and gives up its body. Returns false if too many do.
     pub(super) fn begin_waiting(&mut self) -> bool {
+        if self.is_waiting {
+            return true;
+        }
         let Some(place) = self.gateway.capacity.waiting.try_take(1) else { return false };
-        self.place = place;
+        (self.place, self.is_waiting) = (place, true);
         self.request.body = Bytes::new();
         true
     }
@@ -122,7 +128,7 @@ impl Call {
     /// The id of a publish: that of the body, or else the header `Idempotency-Key`.
     pub(super) fn id<'a>(&'a self, of_body: Option<&'a str>) -> Option<Id<'a>> {
         if let Some(text) = of_body {
-            return Some(producer_and_sequence(text).map_or(Id::Text(text), Id::Numbers));
+            return Some(json::id(text));
         }
         let key = self.idempotency_key.as_str();
         // The IETF's draft puts the key in quotes, and most clients don't.
@@ -155,11 +161,6 @@ impl Call {
     pub(super) async fn consumer(&self, name: &Consumer) -> Result<PooledConnection, HttpError> {
         self.actions().consumer(&name.0).await
     }
-}
-
-fn producer_and_sequence(id: &str) -> Option<(u64, u32)> {
-    let (producer, sequence) = id.split_once(':').filter(|_| !id.contains('+'))?;
-    Some((producer.parse().ok()?, sequence.parse().ok()?))
 }
 
 /// The names in a path that the router has matched: `/v1/topics/{name}/…/{name}/…`.

@@ -2,7 +2,7 @@
 
 use super::call::Call;
 use super::deliver::MessageSource;
-use super::fields::{Consumer, Destination, LeaseMs, Max, Offset, WaitMs, present};
+use super::fields::{Consumer, Destination, LeaseMs, Max, Offset, WaitMs};
 use super::form::Messages;
 use super::job_list::{self, JobList, ListedJob};
 use super::level::{Level, Strict};
@@ -11,6 +11,7 @@ use super::openapi::Json;
 use super::position::Position;
 use super::waiting::Wait;
 use crate::http::answer::HttpError;
+use crate::json::present;
 use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};
 use serde::{Deserialize, Serialize};

@@ -192,11 +192,6 @@ pub(super) fn integer(minimum: i64, maximum: i64, description: &str) -> Value {
     json!({"type": "integer", "minimum": minimum, "maximum": maximum, "description": description})
 }
 
-/// Reads a field that may be left out. Unlike with serde's own `Option`, `null` does not stand for that.
-pub(super) fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
-    T::deserialize(deserializer).map(Some)
-}
-
 /// Reads [`Nulls`] with indexes such as 5.0 too.
 pub(super) fn nulls<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Nulls, D::Error> {
     #[derive(Default, Deserialize)]

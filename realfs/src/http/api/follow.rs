@@ -11,14 +11,14 @@ use super::fields::{Offset, integer};
 use super::form::{Gap, JsonMessage};
 use super::offsets::check_takes_offsets;
 use super::openapi::{Events, reference, schema};
-use super::pool::PooledConnection;
 use super::read::{find_in_all, ready_logs};
+use super::waiting::Wait;
 use crate::http::answer::HttpError;
 use crate::http::body::INTEGER_MAX;
 use axum::body::Body;
 use http_body_util::channel::Channel;
 use hyper::body::Bytes;
-use plimsoll_client::{Batch, Delivered};
+use plimsoll_client::{AsyncClient, Batch, Delivered};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::IntoParams;
@@ -84,8 +84,6 @@ pub(super) async fn follow(mut call: Call) -> Result<Events, HttpError> {
     let Place { offset, cursor } = call.query_from(&[])?;
     let resumed = call.last_event.as_deref().map(Next::after).transpose()?;
     let requested = resumed.or(cursor.map(Next::Cursor)).or(offset.map(|offset| Next::Offset(offset.0)));
-    let followers = &call.gateway.capacity.followers;
-    let place = followers.try_take(1).ok_or_else(|| followers.refusal())?;
     if !call.begin_waiting() {
         return Err(call.gateway.capacity.waiting.refusal());
     }
@@ -96,19 +94,18 @@ pub(super) async fn follow(mut call: Call) -> Result<Events, HttpError> {
             (Some(start_event(&end)), Next::Cursor(end))
         }
     };
-    let mut follower = Follower { client: call.client().await?, next, max: FIRST };
+    let mut follower = Follower { next, max: FIRST };
     // If the topic can't be read, the answer is an error, and not a stream that ends.
-    let mut some = follower.read_on(&call, 0).await?;
+    let mut some = follower.read_on(&mut call, 0).await?;
     let (mut sender, body) = Channel::<Bytes>::new(1);
     tokio::spawn(async move {
-        let _place = place;
         if let Some(start) = start
             && sender.send_data(start.into()).await.is_err()
         {
             return;
         }
         while sender.send_data(some).await.is_ok() {
-            match follower.read_on(&call, QUIET_MS).await {
+            match follower.read_on(&mut call, QUIET_MS).await {
                 Ok(more) => some = more,
                 Err(error) => {
                     let _ = sender.send_data(event("error", None, &error.message).into()).await;
@@ -127,7 +124,6 @@ fn start_event(cursor: &Cursor) -> Vec<u8> {
 }
 
 struct Follower {
-    client: PooledConnection,
     next: Next,
     /// How many messages to read next time.
     max: u64,
@@ -135,19 +131,26 @@ struct Follower {
 
 impl Follower {
     /// The next events, which are all of one partition.
-    async fn read_on(&mut self, call: &Call, wait_ms: u64) -> Result<Bytes, HttpError> {
+    async fn read_on(&mut self, call: &mut Call, wait_ms: u64) -> Result<Bytes, HttpError> {
+        let mut wait = Wait::begin(call, wait_ms).at(self.next.id());
+        loop {
+            let mut client = call.client().await?;
+            let events = self.read_once(call, &mut client, wait.ms()).await?;
+            if events != NO_MESSAGE || !wait.next_turn(call, client).await? {
+                return Ok(events);
+            }
+        }
+    }
+
+    async fn read_once(&mut self, call: &Call, client: &mut AsyncClient, wait_ms: u64) -> Result<Bytes, HttpError> {
         let topic = call.topic();
         let (log, wait_ms) = match &self.next {
             Next::Offset(next) => {
-                check_takes_offsets(&mut self.client, topic, "follow it with a cursor instead of an offset").await?;
+                check_takes_offsets(client, topic, "follow it with a cursor instead of an offset").await?;
                 (LogCursor { id: LogId::Partition(0), name: topic.to_owned(), next: *next }, wait_ms)
             }
             Next::Cursor(cursor) => {
-                match ready_logs(&call.gateway.memory, &mut self.client, topic, cursor, wait_ms)
-                    .await?
-                    .into_iter()
-                    .next()
-                {
+                match ready_logs(&call.gateway.memory, client, topic, cursor, wait_ms).await?.into_iter().next() {
                     Some(log) => (log, 0),
                     None => return Ok(Bytes::from_static(NO_MESSAGE)),
                 }
@@ -155,7 +158,7 @@ impl Follower {
         };
         let write = |batch: Batch<'_>| events(batch, log.id, self.next.clone());
         let (requested, limits) = (MessageSource::From(log.next), (self.max, wait_ms));
-        let (bytes, end) = call.gateway.memory.deliver(&mut self.client, &log.name, &requested, limits, write).await?;
+        let (bytes, end) = call.gateway.memory.deliver(client, &log.name, &requested, limits, write).await?;
         let end = end.unwrap_or(log.next);
         self.next.advance(log.id, end);
         // The next messages are probably as large as the last ones.

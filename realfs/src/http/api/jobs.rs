@@ -2,12 +2,13 @@
 
 use super::call::Call;
 use super::consume::error_of_delay;
-use super::fields::{Consumer, Max, Offset, present};
+use super::fields::{Consumer, Max, Offset};
 use super::offsets::one_message;
 use super::openapi::Json;
 use super::position::Position;
 use crate::http::answer::HttpError;
 use crate::http::body::Object;
+use crate::json::present;
 use hyper::StatusCode;
 use plimsoll_client::{self as client, JobSearch, JobStep};
 use serde::{Deserialize, Serialize};

@@ -1,10 +1,11 @@
 //! Lists and aborts the open transactions of Kafka's producers.
 
 use super::call::Call;
-use super::fields::{Serial, present};
+use super::fields::Serial;
 use super::openapi::Json;
 use crate::http::answer::HttpError;
 use crate::http::body::Object;
+use crate::json::present;
 use plimsoll_client::KAFKA_GROUP_PREFIX;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -1,14 +1,14 @@
-//! Publishes one message, or several as one batch.
+//! Publishes one message, several as one batch, or several that each have an id.
 
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
-use super::fields::{Priority, TimeMs, nulls, present};
+use super::fields::{Priority, TimeMs, nulls};
 use super::level::{Level, Strict};
 use super::openapi::{Json, schema};
 use super::position::Position;
 use crate::http::answer::HttpError;
 use crate::http::body::{self, Object, optional_integer};
-use crate::json::{Headers, Nulls, Payload};
+use crate::json::{self, Headers, Nulls, Payload, present};
 use plimsoll_client::wire::{encode_batch, encode_publish};
 use plimsoll_client::{Cause, Code, Due, Error, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -19,6 +19,10 @@ use utoipa::{IntoParams, PartialSchema, ToSchema};
 #[serde(deny_unknown_fields)]
 pub(super) struct Message {
     value: Payload,
+    /// If each message has an id, the topic stores those that it has not stored before, each on its own
+    #[serde(default, deserialize_with = "id")]
+    #[schema(value_type = String, min_length = 1)]
+    id: Option<String>,
     /// null: no key
     #[schema(nullable = false)]
     key: Option<Payload>,
@@ -42,7 +46,8 @@ impl Message {
     /// `path` gives the beginning of the names of its fields, for an error.
     fn job(&self, path: impl Fn() -> String) -> Result<Publication<'_>, HttpError> {
         let due = due(self.delay_ms, self.at_ms, path)?;
-        Ok(job(&self.value, self.key.as_ref(), &self.headers, self.sent_ms, due))
+        let id = self.id.as_deref().map(json::id);
+        Ok(Publication { id, ..job(&self.value, self.key.as_ref(), &self.headers, self.sent_ms, due) })
     }
 }
 
@@ -140,6 +145,7 @@ impl ToPublish {
                 value.ok_or_else(|| HttpError::invalid("value", "missing; send a value or a list of messages"))?;
             return Ok(vec![Message {
                 value: value.unwrap_or_else(|| Payload(b"null".into())),
+                id: None,
                 key,
                 headers,
                 nulls,
@@ -177,6 +183,17 @@ pub(super) struct Published {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     count: Option<usize>,
+    /// Only if each message had an id: one for each. The other fields tell of the first message
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    results: Vec<PublishedMessage>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct PublishedMessage {
+    position: Position,
+    /// Its id was used before, so it was not stored again. The position is that of the earlier message
+    duplicate: bool,
 }
 
 /// A JSON number can't hold every number of a producer, so an id is always a string.
@@ -187,7 +204,7 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<St
     }
 }
 
-/// Publish a message, or several of which all are stored or none
+/// Publish a message, several of which all are stored or none, or several that each have an id
 #[utoipa::path(
     post,
     path = "/v1/topics/{topic}/messages",
@@ -196,8 +213,15 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<St
 )]
 pub(super) async fn publish(call: Call) -> Result<Json<Published>, HttpError> {
     call.refuse_in_query(&["level", "strict", "id", "priority", "key", "delay_ms", "at_ms"])?;
-    let EncodedPublish { level, count, request } = encode(&call)?;
-    let receipt = call.actions().publish(level.0, request, |error| http_error(error, count.is_some())).await?;
+    let EncodedPublish { level, count, requests, has_own_ids } = encode(&call)?;
+    let refused = |index: usize, error: &Error| match has_own_ids {
+        true => refusal_of_one(index, error),
+        false => http_error(error, count.is_some()),
+    };
+    let receipts = call.actions().publish(level.0, requests, refused).await?;
+    let results =
+        receipts.iter().map(|it| PublishedMessage { position: Position(it.position), duplicate: it.duplicate });
+    let receipt = &receipts[0];
     Ok(Json::new(&Published {
         offset: receipt.position.offset,
         partition: receipt.position.partition,
@@ -205,6 +229,7 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, HttpError> {
         level: Level(receipt.level),
         duplicate: receipt.duplicate,
         count,
+        results: if has_own_ids { results.collect() } else { Vec::new() },
     }))
 }
 
@@ -212,7 +237,9 @@ struct EncodedPublish {
     level: Level,
     /// The number of messages, if they came as a list.
     count: Option<usize>,
-    request: Vec<u8>,
+    /// One for all messages, or with `has_own_ids` one for each.
+    requests: Vec<Vec<u8>>,
+    has_own_ids: bool,
 }
 
 /// Parsed messages can take twenty times their text. This never waits, so only one request has them at a time (P13).
@@ -227,12 +254,33 @@ fn encode(call: &Call) -> Result<EncodedPublish, HttpError> {
     for (index, message) in messages.iter().enumerate() {
         jobs.push(Publication { nulls: &nulls[index], priority: priority.0, ..message.job(|| path(index))? });
     }
-    let (id, mut request) = (call.id(id.as_deref()), Vec::new());
-    match jobs[..] {
-        [one] if !is_batch => encode_publish(&mut request, call.topic(), level.0, &Publication { id, ..one }),
-        _ => encode_batch(&mut request, call.topic(), level.0, id, &jobs),
-    }?;
-    Ok(EncodedPublish { level, count: is_batch.then_some(messages.len()), request })
+    let has_own_ids = jobs.iter().any(|job| job.id.is_some());
+    let mut requests = vec![Vec::new(); if has_own_ids { jobs.len() } else { 1 }];
+    if has_own_ids {
+        if id.is_some() || jobs.iter().any(|job| job.id.is_none()) {
+            return Err(HttpError::invalid("id", "give an id to each message, or one to all of them, beside the list"));
+        }
+        for (request, job) in requests.iter_mut().zip(&jobs) {
+            encode_publish(request, call.topic(), level.0, job)?;
+        }
+    } else if is_batch {
+        encode_batch(&mut requests[0], call.topic(), level.0, call.id(id.as_deref()), &jobs)?;
+    } else {
+        encode_publish(
+            &mut requests[0],
+            call.topic(),
+            level.0,
+            &Publication { id: call.id(id.as_deref()), ..jobs[0] },
+        )?;
+    }
+    Ok(EncodedPublish { level, count: is_batch.then_some(messages.len()), requests, has_own_ids })
+}
+
+/// For one of several messages that each have an id.
+fn refusal_of_one(index: usize, error: &Error) -> HttpError {
+    let mut refused = HttpError::of(error).in_field(&format!("messages[{index}]"));
+    refused.message += "; other messages of the list may be stored, and their ids keep them from being stored twice";
+    refused
 }
 
 /// Finds the field that the broker has refused.

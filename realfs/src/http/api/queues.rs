@@ -1,11 +1,12 @@
 //! A work queue and its settings: create, show, change.
 
 use super::call::Call;
-use super::fields::{Place, present};
+use super::fields::Place;
 use super::openapi::{Json, extensible, raw, schema};
 use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::HttpError;
 use crate::http::body::Object;
+use crate::json::present;
 use crate::queue_settings::with_defaults;
 use crate::text::borrowed;
 use hyper::StatusCode;
@@ -39,7 +40,7 @@ fn schema_of(row: &QueueDefinition) -> Value {
         QueueSetting::RatePeriodMs => 1..=row.max,
         _ => 0..=row.max,
     };
-    setting_schema(row.words, &numbers, row.help)
+    setting_schema(row, &numbers)
 }
 
 impl QueueSettings {
@@ -134,7 +135,9 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, HttpError> 
     let existed = match created {
         Err(error) if error.known_cause() == Some(Cause::OtherSettings) => {
             let all = with_defaults(client.configure(call.topic(), call.group(), &[]).await?);
-            let differs = |(name, value): &&(String, String)| pairs.iter().any(|it| it.0 == name && it.1 != *value);
+            let differs = |(name, held): &&(String, String)| {
+                pairs.iter().any(|(own, value)| own == name && value != held && (value != "off" || held != "0"))
+            };
             let other = Vec::from_iter(all.iter().filter(differs).map(|(name, value)| format!("{name}={value}")));
             let (queue, other) = (call.group(), other.join(" "));
             let message = format!("work queue {queue} is there already, with {other}; PATCH changes it");

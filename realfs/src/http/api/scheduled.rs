@@ -1,7 +1,7 @@
 //! The messages of a work queue that are not due: list, cancel.
 
 use super::call::Call;
-use super::fields::{Offset, present};
+use super::fields::Offset;
 use super::job_list::{self, JobList, ListedJob};
 use super::jobs;
 use super::offsets::several_messages;
@@ -9,6 +9,7 @@ use super::openapi::Json;
 use super::position::Position;
 use crate::http::answer::HttpError;
 use crate::http::body::Object;
+use crate::json::present;
 use hyper::StatusCode;
 use plimsoll_client::Waiting;
 use serde::{Deserialize, Serialize};

@@ -1,14 +1,14 @@
 //! Schedules: set, list, pause, run and delete.
 
 use super::call::Call;
-use super::fields::{Name, Priority, present};
+use super::fields::{Name, Priority};
 use super::level::Level;
 use super::openapi::Json;
 use super::position::Position;
 use super::{Actions, ROOT};
 use crate::http::answer::HttpError;
 use crate::http::body::{self, Object};
-use crate::json::{Headers, Payload};
+use crate::json::{Headers, Payload, present};
 use crate::schedule_json::{Overlap, ShownSchedule};
 use hyper::StatusCode;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};

@@ -114,7 +114,7 @@ fn answer_settings_schema() -> RefOr<Schema> {
 }
 
 fn schema_of(row: &Definition) -> Value {
-    setting_schema(row.words, &row.range(), row.help)
+    setting_schema(row, &row.range())
 }
 
 #[derive(Default, Deserialize, ToSchema)]

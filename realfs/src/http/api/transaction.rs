@@ -2,7 +2,7 @@
 
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
-use super::fields::{Consumer, Name, Offset, Priority, TimeMs, Whole, nulls, only_field, present};
+use super::fields::{Consumer, Name, Offset, Priority, TimeMs, Whole, nulls, only_field};
 use super::level::{Level, Strict};
 use super::offsets::{one_message, several_messages};
 use super::openapi::{Json, reference, schema};
@@ -10,7 +10,7 @@ use super::position::Position;
 use super::publish::{IdempotencyKey, id, job};
 use crate::http::answer::HttpError;
 use crate::http::body::{self, Object, optional_integer};
-use crate::json::{Headers, Nulls, Payload};
+use crate::json::{Headers, Nulls, Payload, present};
 use plimsoll_client::wire::Id;
 use plimsoll_client::{self as client, Error};
 use serde::{Deserialize, Serialize};

@@ -53,6 +53,8 @@ impl Drop for InLine {
 /// The wait of one request. It asks the broker with [`Wait::ms`], and again for as long as [`Wait::next_turn`] says so.
 pub(super) struct Wait {
     requested_ms: u64,
+    /// Where a follower is by now. Its address only says where it has begun.
+    position: Option<String>,
     direct: Option<Held>,
     in_line: Option<InLine>,
 }
@@ -60,7 +62,12 @@ pub(super) struct Wait {
 impl Wait {
     pub(super) fn begin(call: &mut Call, requested_ms: u64) -> Wait {
         let direct = if requested_ms > 0 { call.gateway.capacity.direct_waits.try_take(1) } else { None };
-        Wait { requested_ms, direct: direct.filter(|_| call.begin_waiting()), in_line: None }
+        Wait { requested_ms, position: None, direct: direct.filter(|_| call.begin_waiting()), in_line: None }
+    }
+
+    /// The same for a follower. It stands in line with those at the same position.
+    pub(super) fn at(self, position: String) -> Wait {
+        Wait { position: Some(position), ..self }
     }
 
     /// How long the broker may wait now.
@@ -85,7 +92,11 @@ impl Wait {
             None if !call.begin_waiting() => return Err(call.gateway.capacity.waiting.refusal()),
             None => {
                 let wait = Duration::from_millis(self.requested_ms.min(client.hello().await?.fetch_wait_ms_max));
-                self.in_line.insert(InLine::join(&call.gateway.lines, call.address(), Instant::now() + wait))
+                let address = match &self.position {
+                    Some(position) => format!("{} {position}", call.request.path),
+                    None => call.address(),
+                };
+                self.in_line.insert(InLine::join(&call.gateway.lines, address, Instant::now() + wait))
             }
         };
         drop(client);

@@ -74,7 +74,7 @@ const CHANGED_IN_COPIES: [&str; 3] = ["QUEUES @jobs", "PENDING @jobs laundry", "
 fn main() {
     let binary =
         fs::canonicalize(std::env::args().nth(1).expect("the path of the released program")).expect("it is there");
-    let version = Command::new(&binary).arg("--version").output().expect("it runs").stdout;
+    let version = Command::new(&binary).arg("-V").output().expect("it runs").stdout;
     let version = String::from_utf8(version).expect("text").trim().replace("plimsoll ", "");
     let version = std::env::args().nth(2).unwrap_or(version);
     for (setup, end) in [
