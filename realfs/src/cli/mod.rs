@@ -219,6 +219,10 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
     }
 }
 
+fn long_version() -> String {
+    format!("{} (time zones {})", env!("CARGO_PKG_VERSION"), plimsoll_core::recurrence::time_zone_release())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -236,8 +240,4 @@ mod tests {
             assert!(line.chars().count() <= 80, "{line}");
         }
     }
-}
-
-fn long_version() -> String {
-    format!("{} (time zones {})", env!("CARGO_PKG_VERSION"), plimsoll_core::recurrence::time_zone_release())
 }
