@@ -160,8 +160,10 @@ fn p27_no_run_begins_beside_a_retry_of_a_failed_one() {
 
 const TOTAL_CAPACITY: u64 = 1 << 20;
 
+/// With space ahead, as by default: what a request has reserved must not count as its room.
 fn with_total_capacity() -> Kafka {
-    Kafka::new(Config { total_capacity_bytes: TOTAL_CAPACITY, ..plain() })
+    let Config { space_ahead, block_bytes, .. } = Config::default();
+    Kafka::new(Config { total_capacity_bytes: TOTAL_CAPACITY, space_ahead, block_bytes, ..plain() })
 }
 
 fn bytes_of_topics(k: &Kafka) -> u64 {
@@ -191,6 +193,38 @@ fn p11_no_way_to_store_a_message_passes_the_total_capacity_and_consumers_go_on_t
         k.expect("SCHEDULE @t yearly pause\nSCHEDULE @t yearly delete", "SCHEDULE …paused=yes…changed=yes…");
         assert_eq!(k.commit(("t", 0), serde_json::json!({"offset": 1})), 0);
     }
+}
+
+#[test]
+fn p27_runs_wait_at_the_total_capacity() {
+    let mut k = with_total_capacity();
+    let value = "x".repeat(20_000);
+    k.expect(&format!("CREATE @t\nSCHEDULE @t s set cron=*%20*%20*%20*%20* value={value}"), "CREATED t…SCHEDULE …");
+    k.h.advance_ms(80 * MINUTE);
+    assert!(runs(&mut k).len() as u64 <= TOTAL_CAPACITY / 20_000);
+    k.expect("SCHEDULES", "SCHEDULE …total-capacity…");
+}
+
+#[test]
+fn deleted_schedules_give_their_room_back() {
+    let mut k = with_total_capacity();
+    k.expect("CREATE @t", "CREATED t");
+    let value = "x".repeat(20_000);
+    let set =
+        |number: &u32| !k.line(&format!("SCHEDULE @t s{number} set cron=@yearly value={value}")).starts_with("ERR");
+    for number in Vec::from_iter((0..100).take_while(set)) {
+        k.expect(&format!("SCHEDULE @t s{number} delete"), "SCHEDULE …");
+    }
+    k.h.advance_ms(MINUTE);
+    k.expect(&format!("PUB @t DURABLE {}", value.repeat(30)), "OK 0 …");
+}
+
+#[test]
+fn p22_a_schedule_whose_job_could_never_fit_is_refused() {
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @t capacity-bytes=1000", "CREATED t");
+    let set = format!("SCHEDULE @t s set cron=@yearly value={}", "x".repeat(1000));
+    k.expect(&set, "ERR OVER_CAPACITY this takes …send less…");
 }
 
 #[test]

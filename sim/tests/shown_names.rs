@@ -7,7 +7,7 @@ fn an_error_shows_names_unescaped_except_in_a_request() {
     let mut h = started(plain());
     ask(&mut h, "CREATE @orders partitions=2 capacity-bytes=1\n");
     for (request, expected) in [
-        ("PUB @orders#1 DURABLE x\n", "topic orders#1 has"),
+        ("PUB @orders#1 DURABLE x\n", "topic orders#1 is"),
         ("PENDING @orders#1 q:r\n", " q:r"),
         ("READ @a:b 0 1\n", "there is no topic a:b; create it first "),
         ("READ @a%0Ab 0 1\n", "there is no topic a%0Ab;"),

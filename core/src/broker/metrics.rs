@@ -478,7 +478,9 @@ static QUEUE: [MetricRow<OfQueue>; 23] = [
     row("dead_letters_total", Counter, "Messages that became dead letters since the queue was created", |of| {
         number(of.status.dead_letters)
     }),
-    row("waiting_consumers", Gauge, "Consumers that wait for a message", |of| number(of.status.waiting)),
+    row("waiting_consumers", Gauge, "Consumers that wait for a message. Many over HTTP count as one", |of| {
+        number(of.status.waiting)
+    }),
     row("paused", Gauge, "1 if the queue is paused, else 0", |of| number(of.status.paused)),
     row("journal_bytes", Gauge, "Size of the journal", |of| number(of.status.journal_bytes)),
     row("journal_forces_total", Counter, "Forces of the journal since the start", |of| {

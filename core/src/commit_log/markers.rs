@@ -57,7 +57,7 @@ impl CommitLog {
         let outcome =
             Publish { topic: None, level: Level::Durable, id: None, priority: 0, content: Content::Batch(outcome) };
         let outcome_bytes = frame_bytes(&outcome);
-        let admission = coordinator.find_space_for_parts(BROKER, 1, outcome_bytes);
+        let admission = coordinator.find_space_for_parts(BROKER, 1, outcome_bytes, 0);
         let mut room = check_space(cx, coordinator, admission);
         // All logs are asked before the first wait, so that thousands get their room at the same time.
         for log in logs {

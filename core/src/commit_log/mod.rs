@@ -293,7 +293,7 @@ impl CommitLog {
 
 /// Finds room for a record whose value has this many bytes. `None`: there is room.
 fn find_space(log: &LogHandle, bytes: u64) -> Option<Admission> {
-    log.find_space_for_parts(BROKER, 1, frame::OVERHEAD_BYTES as u64 + bytes)
+    log.find_space_for_parts(BROKER, 1, frame::OVERHEAD_BYTES as u64 + bytes, 0)
 }
 
 /// The commit log can't take what waits for it.

@@ -261,8 +261,9 @@ impl<'a> TransactionPlan<'a> {
         for (key, need) in &mut self.needs {
             cx.pump_soon(*key);
             let log = &need.log;
-            match log.find_space_for_parts(op.id.connection, need.count, need.bytes) {
+            match log.find_space_for_parts(op.id.connection, need.count, need.bytes, growth) {
                 None => {}
+                Some(Admission::OverTotal(over)) => return Err(TransactionNotBegun::OverTotal(log.clone(), over)),
                 Some(Admission::Refused(error)) => {
                     return Err(TransactionNotBegun::Refused(transaction.error_of_part(need.first, error)));
                 }
@@ -270,8 +271,6 @@ impl<'a> TransactionPlan<'a> {
             }
             if key.is_of_topic() {
                 growth += log.growth(need.bytes);
-                log.over_total_by(growth)
-                    .map_or(Ok(()), |over| Err(TransactionNotBegun::OverTotal(need.log.clone(), over)))?;
             }
             let before = carried_bytes(cx, log, carried);
             (need.is_carried, carried) = (before.is_some(), carried + before.unwrap_or(0));

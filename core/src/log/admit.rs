@@ -87,7 +87,7 @@ impl LogHandle {
             Sender::Client(_) | Sender::Retry(_) => log.queue_is_full(connection, publish.count(), size),
             Sender::Patient(_) => log.wait_for_queue(connection),
         };
-        if let Some(admission) = admission.or_else(|| log.keep_capacity(size)).or_else(|| log.find_space(size)) {
+        if let Some(admission) = admission.or_else(|| log.keep_capacity(size, 0)).or_else(|| log.find_space(size)) {
             return admission;
         }
         let offset = log.put_publish(connection, publish, size);
@@ -97,25 +97,31 @@ impl LogHandle {
         Admission::Admitted(offset)
     }
 
-    /// Finds room behind a barrier for the frames of a transaction, which take `count` offsets and `size` bytes. The
-    /// capacity of all topics together is left to the caller. `None`: there is room.
-    pub(crate) fn find_space_for_parts(&self, connection: ConnectionId, count: u32, size: u64) -> Option<Admission> {
+    /// Finds room behind a barrier for the frames of a transaction, which take `count` offsets and `size` bytes.
+    /// `growth_beside`: what it adds to other topics. `None`: there is room.
+    pub(crate) fn find_space_for_parts(
+        &self,
+        connection: ConnectionId,
+        count: u32,
+        size: u64,
+        growth_beside: u64,
+    ) -> Option<Admission> {
         let log = &mut *self.borrow_mut();
         let padded = size + log.padding_bytes_max();
         if !log.has_publishers() {
             return log.find_space_for_operation(padded);
         }
-        let admission = log.queue_is_full(connection, count, size).or_else(|| log.keep_own_capacity(size));
+        let admission = log.queue_is_full(connection, count, size).or_else(|| log.keep_capacity(size, growth_beside));
         admission.or_else(|| log.find_space(padded))
     }
 
     /// The same for one frame of a schedule's run. It passes the limits of the queue, which clients could keep full for
     /// ever. Those of the commit log bound it.
-    pub(crate) fn find_space_for_run(&self, size: u64) -> Option<Admission> {
+    pub(crate) fn find_space_for_run(&self, size: u64, growth_beside: u64) -> Option<Admission> {
         let log = &mut *self.borrow_mut();
         let padded = size + log.padding_bytes_max();
         log.emit_before(1);
-        log.keep_own_capacity(size).or_else(|| log.find_space(padded))
+        log.keep_capacity(size, growth_beside).or_else(|| log.find_space(padded))
     }
 
     /// Appends an operation to a journal.
@@ -155,6 +161,15 @@ impl LogHandle {
     /// Fails if this log would refuse the publish even with room for it.
     pub(crate) fn check_publish(&self, publish: &Publish) -> Result<(), RequestError> {
         self.borrow().refuse(publish, frame_bytes(publish)).map_or(Ok(()), Err)
+    }
+
+    /// Fails if the topic would refuse this publish even when it is empty.
+    pub(crate) fn check_fits(&self, publish: &Publish) -> Result<(), RequestError> {
+        let (log, size) = (self.borrow(), frame_bytes(publish));
+        match log.rules.capacity_bytes {
+            Some(capacity) if size > capacity => Err(never_fits(&log.identity.name, size, capacity)),
+            _ => self.check_publish(publish),
+        }
     }
 
     /// Stores a publish for which [`LogHandle::find_space_for_parts`] has found room. Returns its first offset.
@@ -356,9 +371,10 @@ impl Log {
     }
 
     /// The limits for the bytes of this log, and of all logs together. `None`: the message does not exceed them.
+    /// Ask this before [`Log::find_space`], because the space that it reserves would count as free here.
     #[inline]
-    fn keep_capacity(&mut self, size: u64) -> Option<Admission> {
-        self.keep_own_capacity(size).or_else(|| self.over_total(size).map(Admission::OverTotal))
+    fn keep_capacity(&mut self, size: u64, growth_beside: u64) -> Option<Admission> {
+        self.keep_own_capacity(size).or_else(|| self.over_total(size, growth_beside).map(Admission::OverTotal))
     }
 
     #[inline(always)]
@@ -368,8 +384,10 @@ impl Log {
         if over == 0 {
             return None;
         }
-        // A message that is larger than the whole capacity never fits.
-        if self.drops_oldest() && size <= capacity {
+        if size > capacity {
+            return Some(Admission::Refused(never_fits(&self.identity.name, size, capacity)));
+        }
+        if self.drops_oldest() {
             if !self.can_drop(over) {
                 return Some(Admission::Refused(full_of_jobs(&self.identity.name, capacity)));
             }
@@ -480,6 +498,15 @@ fn too_large(topic: &str, bytes: usize, max: u64) -> RequestError {
          raise its max-message-bytes"
     );
     RequestError::new(Code::TooLarge, message)
+}
+
+#[cold]
+fn never_fits(topic: &str, size: u64, capacity: u64) -> RequestError {
+    let message = format!(
+        "this takes {size} bytes, and capacity-bytes of topic {topic} is {capacity}; nothing of the message was stored; \
+         send less, or raise it"
+    );
+    RequestError::new(Code::OverCapacity, message)
 }
 
 #[cold]

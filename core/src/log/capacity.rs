@@ -278,11 +278,11 @@ impl Log {
 
     /// `Some` if a frame of this size would exceed the capacity of all topics together. A capacity of 0 means that there
     /// is no limit.
-    pub(super) fn over_total(&self, size: u64) -> Option<OverTotal> {
+    pub(super) fn over_total(&self, size: u64, growth_beside: u64) -> Option<OverTotal> {
         if self.config.total_capacity_bytes == 0 || self.stores_progress() {
             None
         } else {
-            self.over_total_by(self.growth(size))
+            self.over_total_by(self.growth(size) + growth_beside)
         }
     }
 

@@ -7,6 +7,9 @@ use crate::format::layout;
 use crate::log::dedup::Window;
 use crate::settings::{Policy, Setting, Settings};
 
+/// With a total capacity, the room of a deleted schedule is freed after about this time.
+const SCHEDULES_LAG_MS: u64 = 30_000;
+
 /// For a topic they come from its settings, for a journal from the configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Rules {
@@ -66,12 +69,16 @@ impl Rules {
             layout::COMMIT_LOG => Rules::of_commit_log(config),
             layout::KAFKA_COMMITS | layout::KAFKA_ACCESS | layout::SCHEDULES => {
                 // Commits may exceed the total capacity as a journal may, and only closed segments are compacted.
-                let mut segment_bytes = config.segment_bytes.min(config.journal_bytes);
+                let segment_bytes = config.segment_bytes.min(config.journal_bytes);
+                let mut rules = Rules { segment_bytes, message_bytes_max: 0, ..Rules::of_topic(policy, own, config) };
                 if config.total_capacity_bytes > 0 {
                     // Replaced messages must not fill a small capacity, because no client can remove them.
-                    segment_bytes = segment_bytes.min((config.total_capacity_bytes / 16).max(4 << 10));
+                    rules.segment_bytes = segment_bytes.min((config.total_capacity_bytes / 16).max(4 << 10));
+                    if name == layout::SCHEDULES {
+                        rules.compact_max_lag_ms = Some(SCHEDULES_LAG_MS);
+                    }
                 }
-                Rules { segment_bytes, message_bytes_max: 0, ..Rules::of_topic(policy, own, config) }
+                rules
             }
             _ => Rules::of_topic(policy, own, config),
         }

@@ -144,7 +144,7 @@ impl Scheduling<'_> {
         }
         self.partitions.check_priority(&key.topic, requested.priority)?;
         let job = job_of(key, requested, self.now_ms(), false);
-        self.partitions.topic(&key.topic)?.log().check_publish(&job)?;
+        self.partitions.topic(&key.topic)?.log().check_fits(&job)?;
         Ok(ScheduleDefinition { zone: recurrence.zone_name().into(), ..requested.clone() })
     }
 

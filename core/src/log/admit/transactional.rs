@@ -35,7 +35,7 @@ impl LogHandle {
             return Admission::Refused(error);
         }
         let needed = if begins { size + log.space_of_marker() } else { size };
-        let admission = log.wait_for_queue(connection).or_else(|| log.keep_capacity(size));
+        let admission = log.wait_for_queue(connection).or_else(|| log.keep_capacity(size, 0));
         if let Some(admission) = admission.or_else(|| log.find_space(needed)) {
             return admission;
         }
