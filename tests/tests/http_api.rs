@@ -515,9 +515,13 @@ fn p16_a_text_in_the_body_is_the_same_id_as_in_the_header() {
 fn p16_each_message_of_a_list_can_have_an_id() {
     let (_data, broker, address) = started(&[]);
     let publish = "POST /v1/topics/default/messages";
-    let list = |numbers: std::ops::Range<u64>| json!({"messages": Vec::from_iter(numbers.map(|n| json!({"id": format!("order-{n}"), "value": n})))});
+    let order = |number: u64| json!({"id": format!("order-{number}"), "value": number});
+    let list = |numbers: std::ops::Range<u64>| json!({"messages": Vec::from_iter(numbers.map(order))});
     done(&address, publish, &list(0..300));
-    let results = done(&address, publish, &list(0..1500))["results"].take();
+    assert_eq!(done(&address, publish, &list(0..2))["duplicate"], true);
+    let mut answer = done(&address, publish, &list(0..1500));
+    assert_eq!(answer["duplicate"], false);
+    let results = answer["results"].take();
     let expected = (0..1500).map(|n| json!({"position": format!("0:{n}"), "duplicate": n < 300}));
     assert_eq!(results, Value::from_iter(expected));
 
@@ -525,6 +529,7 @@ fn p16_each_message_of_a_list_can_have_an_id() {
         (json!({"messages": [{"id": "a", "value": 1}, {"value": 2}]}), 400, "give an id to each message"),
         (json!({"id": "all", "messages": [{"id": "a", "value": 1}]}), 400, "give an id to each message"),
         (json!({"messages": [{"id": "order-0", "value": 0}, {"id": "order-1", "value": 7}]}), 400, "messages[1]"),
+        (json!({"messages": [{"id": "large", "value": "x".repeat(1 << 20), "key": "k"}]}), 413, "messages[0]: "),
     ] {
         let refusal = ask(&address, publish, &body);
         assert!(refusal.0 == status && refusal.1.to_string().contains(text), "{body}: {refusal:?}");

@@ -130,7 +130,7 @@ fn no_import_drops_a_priority_unless_it_is_told_to() {
     let (code, told) = plimsoll("import", &exported);
     assert!(code == 1 && told.contains("has no priorities"), "{told}");
     assert_eq!(plimsoll("import --by-key", &exported).0, 0);
-    let consumed = run(broker.address(), &["consume", "@a", "--offset", "start", "--format", "json"], b"").1;
+    let consumed = run(broker.address(), &["consume", "@a", "--format", "json"], b"").1;
     assert_eq!(plimsoll("import @b", &consumed).0, 0);
     assert_eq!(content(broker.address(), "b")[2], content(broker.address(), "a")[2]);
 }

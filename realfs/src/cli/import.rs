@@ -47,15 +47,16 @@ Examples:
   kcat -C -b kafka:9092 -t orders -e -q -J | plimsoll import --topic orders
   echo '{\"key\":\"17\",\"value\":\"paid\"}' | plimsoll import --topic orders
 
-The messages get new offsets, each in the partition of its key. Key, headers, value and priority stay as they are. The time of \
-a message is kept as the time that its publisher chose (`sent`), unless it has such a time.
+The messages get new offsets, each in the partition of its key. Key, headers, value and priority stay as they are. \
+The time of a message is kept as the time that its publisher chose (`sent`), unless it has such a time.
 
 A record from kcat keeps its partition, so create the topic with as many partitions as it has in Kafka. A topic with \
 one partition takes all records.
 
 If an import was interrupted, run it again: messages that the topic has already are left out. They are found by the \
 log (from kcat: topic and partition) and the offset in each line, and compared with it. That needs the right to \
-consume. A line without log and offset is published each time, unless it has an id. Run one import into a topic at a time.
+consume. A line without log and offset is published each time, unless it has an id. Run one import into a topic \
+at a time.
 
 Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {
@@ -227,6 +228,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
     match (code, without_origin) {
         (0, _) => {}
         (exit::USAGE, 0) => text += "; correct the input, and run the command again",
+        (exit::REFUSED, 0) => text += "; remove the cause, and run the same command again for the rest",
         (_, 0) => text += "; run the same command again for the rest",
         (_, n) => {
             text += &format!("; a repetition would store {} again, which came without log and offset", messages(n));

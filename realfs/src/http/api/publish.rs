@@ -9,6 +9,7 @@ use super::position::Position;
 use crate::http::answer::HttpError;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{self, Headers, Nulls, Payload, present};
+use hyper::StatusCode;
 use plimsoll_client::wire::{encode_batch, encode_publish};
 use plimsoll_client::{Cause, Code, Due, Error, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -183,7 +184,8 @@ pub(super) struct Published {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     count: Option<usize>,
-    /// Only if each message had an id: one for each. The other fields tell of the first message
+    /// Only if each message had an id: one for each. `duplicate` is true if all were, and the other fields tell of
+    /// the first message
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     results: Vec<PublishedMessage>,
@@ -227,7 +229,7 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, HttpError> {
         partition: receipt.position.partition,
         position: Position(receipt.position),
         level: Level(receipt.level),
-        duplicate: receipt.duplicate,
+        duplicate: receipts.iter().all(|receipt| receipt.duplicate),
         count,
         results: if has_own_ids { results.collect() } else { Vec::new() },
     }))
@@ -278,9 +280,15 @@ fn encode(call: &Call) -> Result<EncodedPublish, HttpError> {
 
 /// For one of several messages that each have an id.
 fn refusal_of_one(index: usize, error: &Error) -> HttpError {
-    let mut refused = HttpError::of(error).in_field(&format!("messages[{index}]"));
-    refused.message += "; other messages of the list may be stored, and their ids keep them from being stored twice";
-    refused
+    let refused = HttpError::of(error);
+    if refused.status == StatusCode::NOT_FOUND {
+        return refused;
+    }
+    let field = format!("messages[{index}]");
+    let why = refused.message.replace("nothing was stored", "this message was not stored");
+    let message =
+        format!("{field}: {why}; others of the list may be stored, and their ids keep them from being stored twice");
+    HttpError { field: Some(field), message, ..refused }
 }
 
 /// Finds the field that the broker has refused.
