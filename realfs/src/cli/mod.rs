@@ -153,6 +153,7 @@ fn command() -> clap::Command {
 
 /// Runs the command that these arguments name. The first one is the program's name. Returns the exit code.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
+    crate::server::configure_allocator();
     let arguments = Vec::from_iter(arguments);
     if exec::watchdog::run_if_asked(&arguments) {
         return 0;

@@ -4,6 +4,8 @@
 //! number of those.
 
 use super::access::Access;
+use super::measures::Measures;
+use super::measuring_thread::MeasuringThread;
 use crate::ages::{number, value};
 use plimsoll_client::{Client, Error, Measured};
 use plimsoll_core::format::layout;
@@ -72,18 +74,28 @@ struct Samples {
 pub(super) struct History(Arc<Mutex<Samples>>);
 
 impl History {
-    /// Samples in a thread of its own, until the process ends.
-    pub(super) fn start(access: Access, data: PathBuf) -> io::Result<History> {
+    /// Samples until the process ends.
+    pub(super) fn start(
+        access: Access,
+        data: PathBuf,
+        measuring: MeasuringThread,
+        measures: Arc<Measures>,
+    ) -> io::Result<History> {
         let samples = Arc::new(Mutex::new(Samples::default()));
         let history = History(samples.clone());
         let begun = Instant::now();
         std::thread::Builder::new().name("history".into()).spawn(move || {
             loop {
                 std::thread::sleep((begun.elapsed() / 10).clamp(PAUSE_MIN, PAUSE_MAX));
-                // A broker that starts or stops has no numbers. The next sample covers that time too.
-                if let Ok((all, owners)) = access.open_own(&data).and_then(measure) {
-                    samples.lock().unwrap_or_else(PoisonError::into_inner).add(Instant::now(), &all, &owners);
-                }
+                let (access, data, samples, measures) =
+                    (access.clone(), data.clone(), samples.clone(), measures.clone());
+                measuring.run(move || {
+                    measures.forget();
+                    // A broker that starts or stops has no numbers. The next sample covers that time too.
+                    if let Ok((all, owners)) = access.open_own(&data).and_then(measure) {
+                        samples.lock().unwrap_or_else(PoisonError::into_inner).add(Instant::now(), &all, &owners);
+                    }
+                });
             }
         })?;
         Ok(history)

@@ -4,11 +4,10 @@
 
 use super::answer::{Answer, HttpError};
 use super::capacity::{Capacity, Share};
+use super::measuring_thread::MeasuringThread;
 use hyper::StatusCode;
 use serde_json::Value;
-use std::io;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 use tokio::sync::{Semaphore, oneshot};
 
 /// A kind of request that blocks its thread.
@@ -21,8 +20,6 @@ pub(super) enum Lane {
     Status,
 }
 
-type Work = Box<dyn FnOnce() + Send>;
-
 pub(super) struct Lanes {
     capacity: Arc<Capacity>,
     page: Arc<Semaphore>,
@@ -30,22 +27,13 @@ pub(super) struct Lanes {
     readiness: Arc<Semaphore>,
     metrics: Arc<Semaphore>,
     status: Arc<Semaphore>,
-    /// The one thread that measures. With thousands of topics that takes tens of megabytes, which the allocator would
-    /// keep for each thread that has done it.
-    measuring: mpsc::Sender<Work>,
+    measuring: MeasuringThread,
 }
 
 impl Lanes {
-    pub(super) fn start(capacity: Arc<Capacity>) -> io::Result<Lanes> {
-        let (measuring, to_measure) = mpsc::channel::<Work>();
-        std::thread::Builder::new().name("measures".into()).spawn(move || {
-            for work in to_measure {
-                // A panic fails only its own request.
-                let _ = catch_unwind(AssertUnwindSafe(work));
-            }
-        })?;
+    pub(super) fn new(capacity: Arc<Capacity>, measuring: MeasuringThread) -> Lanes {
         let turns = |count| Arc::new(Semaphore::new(count));
-        Ok(Lanes {
+        Lanes {
             capacity,
             page: turns(8),
             page_tasks: turns(8),
@@ -53,7 +41,7 @@ impl Lanes {
             metrics: turns(1),
             status: turns(1),
             measuring,
-        })
+        }
     }
 
     /// Runs a handler in another thread, when it has its turn.
@@ -71,14 +59,14 @@ impl Lanes {
         let turn = turns.clone().acquire_owned().await;
         memory.map_or(Ok(()), |memory| memory.check_room())?;
         let (sender, answered) = oneshot::channel();
-        let work: Work = Box::new(move || {
+        let work = move || {
             // An error means that the client has left.
             let _ = sender.send(handler());
             drop(turn);
-        });
+        };
         match lane {
             Lane::Page | Lane::Readiness => drop(tokio::task::spawn_blocking(work)),
-            Lane::Metrics | Lane::Status => self.measuring.send(work).map_err(|_| gateway_failed())?,
+            Lane::Metrics | Lane::Status => self.measuring.spawn(work),
         }
         let answer = answered.await.map_err(|_| gateway_failed())??;
         Ok(match memory {

@@ -118,10 +118,17 @@ impl Measures {
         {
             return taken.clone();
         }
-        let Last { client, ages, .. } = &mut *last;
+        let Last { client, ages, taken } = &mut *last;
+        // Two measurements of thousands of topics would take twice the memory.
+        *taken = None;
         let taken = Arc::new(self.measure(caller, detail, || self.access.open_unknown(), client, ages));
         last.taken = Some((Instant::now(), taken.clone()));
         taken
+    }
+
+    /// Frees the memory of the last measurement.
+    pub(super) fn forget(&self) {
+        self.last.lock().unwrap_or_else(PoisonError::into_inner).taken = None;
     }
 
     /// Measures with this client, or connects. Keeps the client if it can be used again.

@@ -18,6 +18,7 @@
 //! | `caller.rs` | who has sent a request |
 //! | `access.rs` | connects to the broker on behalf of whoever asks |
 //! | `measures.rs` | everything that is measured, taken at most twice a second |
+//! | `measuring_thread.rs` | the one thread in which that is done |
 //! | `prometheus.rs`, `status.rs` | write that as text and as JSON |
 //! | `history.rs` | the last hour, for the page's charts |
 //! | `console.rs` | what the page needs beside the metrics |
@@ -49,6 +50,7 @@ mod kafka_groups;
 mod kafka_transactions;
 mod lanes;
 mod measures;
+mod measuring_thread;
 mod messages;
 mod operations;
 mod page_call;
@@ -74,6 +76,7 @@ use access::Access;
 use capacity::Capacity;
 use history::History;
 use measures::Measures;
+use measuring_thread::MeasuringThread;
 use plimsoll_core::effect::{FieldValue, Report};
 use server::Site;
 use std::io;
@@ -86,7 +89,7 @@ use tokio::sync::{oneshot, watch};
 /// What every request needs.
 struct Gateway {
     access: Access,
-    measures: Measures,
+    measures: Arc<Measures>,
     history: History,
     log: LogFormat,
     pool: api::Pool,
@@ -137,8 +140,9 @@ pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Conn
     let allowed = with_own_name(allowed, address);
     let capacity = Arc::new(Capacity::new(connector.memory(), descriptors, log));
     let access = Access::new(connector);
-    let history = History::start(access.clone(), data.clone())?;
-    let measures = Measures::new(access.clone(), data);
+    let measuring = MeasuringThread::start()?;
+    let measures = Arc::new(Measures::new(access.clone(), data.clone()));
+    let history = History::start(access.clone(), data, measuring.clone(), measures.clone())?;
     let pool = api::Pool::new(capacity.idle_connections);
     let gateway = Gateway {
         access,
@@ -149,7 +153,7 @@ pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Conn
         capacity: capacity.clone(),
         memory: api::AnswerMemory(capacity.answers.clone()),
         lines: api::Lines::default(),
-        lanes: lanes::Lanes::start(capacity.clone())?,
+        lanes: lanes::Lanes::new(capacity.clone(), measuring),
     };
     let site = Site { router: routes::router(gateway), allowed, capacity, log: Some(log), tls };
     server::start(listener, site, pool.close_surplus()).map(drop)

@@ -122,7 +122,7 @@ pub(super) fn resolve(address: &str) -> io::Result<SocketAddr> {
     resolved.next().map(for_this_kernel).ok_or_else(|| unusable("no such host".to_owned()))
 }
 
-/// `[::]` means every address, and a kernel without IPv6 has only those of IPv4. So the chart needs no setting for that.
+/// `[::]` means every address, and a kernel without IPv6 has only those of IPv4.
 pub(crate) fn for_this_kernel(address: SocketAddr) -> SocketAddr {
     let lacks_ipv6 =
         || matches!(rustix::net::socket(AddressFamily::INET6, SocketType::STREAM, None), Err(Errno::AFNOSUPPORT));

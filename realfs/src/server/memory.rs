@@ -12,6 +12,17 @@ pub(crate) fn budget(configured: u64) -> u64 {
     }
 }
 
+/// Says which free memory glibc keeps. A fetch needs several buffers of 1 MiB, and with less each would fault all their
+/// pages in again. Left alone, glibc would raise both limits to the largest block that was ever freed.
+pub(crate) fn configure_allocator() {
+    #[cfg(target_env = "gnu")]
+    // SAFETY: the calls have no preconditions, and only set parameters of the allocator (mallopt(3)).
+    unsafe {
+        libc::mallopt(libc::M_MMAP_THRESHOLD, 4 << 20);
+        libc::mallopt(libc::M_TRIM_THRESHOLD, 8 << 20);
+    }
+}
+
 /// Returns free memory to the system. glibc would keep most of what a start or a burst has freed.
 pub(crate) fn release_free() {
     #[cfg(target_env = "gnu")]

@@ -64,7 +64,7 @@ pub(crate) use descriptors::{DescriptorLimits, HttpDescriptors, raise_limit};
 pub(crate) use directory::{Directory, is_free};
 pub(crate) use listener::{for_this_kernel, lengthen_backlog};
 pub(crate) use local::{Connector, GatewayMemory, connect_as_operator};
-pub(crate) use memory::budget;
+pub(crate) use memory::{budget, configure_allocator};
 pub(crate) use options::{HttpAddress, ProcessOptions, ReloadedSettings};
 pub(crate) use output::end_output;
 pub(crate) use preflight::check;
