@@ -99,6 +99,16 @@ fn p6_after_a_refused_transaction_a_group_delivers_what_is_not_acknowledged() {
 }
 
 #[test]
+fn p6_a_refused_ack_of_a_position_brings_its_messages_again() {
+    let mut h = started(plain());
+    ask(&mut h, "CREATE @t partitions=2\nPUB @t#1 DURABLE a\nPUB @t#1 DURABLE b\n");
+    let reader = h.connect();
+    assert!(h.ask(reader, b"ENABLE partitions\nFETCH @t g 1 0\n").ends_with("MSG 0 a\nEND 1\n"));
+    assert!(transact(&mut h, reader, "PUB @missing DURABLE x\nACK @t g 1:0\n").starts_with("ERR NO_TOPIC"));
+    assert!(h.ask(reader, b"FETCH @t g 1 0\n").ends_with("MSG 0 a\nEND 1\n"));
+}
+
+#[test]
 fn p6_a_refused_transaction_can_be_repeated_without_a_fetch() {
     let (mut h, reader) = with_two_fetched();
     let body = "PUB @out DURABLE x\nACK g 1\n";

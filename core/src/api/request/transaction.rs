@@ -114,7 +114,13 @@ impl Transaction {
     }
 
     pub(crate) fn has_ack(&self) -> bool {
-        self.parts.iter().any(|part| matches!(part, Request::Group { command: GroupCommand::Ack { .. }, .. }))
+        fn is_ack(part: &Request) -> bool {
+            match part {
+                Request::At { request, .. } | Request::As { request, .. } => is_ack(request),
+                _ => matches!(part, Request::Group { command: GroupCommand::Ack { .. }, .. }),
+            }
+        }
+        self.parts.iter().any(is_ack)
     }
 
     pub(crate) fn publishes(&self) -> impl Iterator<Item = &Publish> {
