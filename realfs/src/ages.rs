@@ -54,22 +54,22 @@ impl Ages {
         for of in all {
             let position = match of.scope.as_str() {
                 "topic" => {
-                    created = value(of, "created_timestamp_seconds").unwrap_or_default().to_owned();
-                    packed = number(of, "packed_segments_total").unwrap_or(0);
+                    created = of.value("created_timestamp_seconds").unwrap_or_default().to_owned();
+                    packed = of.number("packed_segments_total").unwrap_or(0);
                     (start, durable) =
-                        (number(of, "start_offset").unwrap_or(0), number(of, "durable_offset").unwrap_or(0));
+                        (of.number("start_offset").unwrap_or(0), of.number("durable_offset").unwrap_or(0));
                     Some(start)
                 }
                 "group" | "queue" if awaits_nothing(of) => Some(durable),
-                "group" => number(of, "committed_offset"),
-                "queue" if number(of, "scheduled_messages") > Some(0) => match begun.elapsed() < READING {
+                "group" => of.number("committed_offset"),
+                "queue" if of.number("scheduled_messages") > Some(0) => match begun.elapsed() < READING {
                     true => Some(first_due(client, of)?.unwrap_or(durable)),
                     false => None,
                 },
-                "queue" => number(of, "confirmed_offset"),
+                "queue" => of.number("confirmed_offset"),
                 _ => None,
             };
-            let (Some(offset), Some(topic)) = (position, value(of, "topic")) else { continue };
+            let (Some(offset), Some(topic)) = (position, of.value("topic")) else { continue };
             let offset = offset.max(start);
             let age_ms = if offset >= durable {
                 0
@@ -85,37 +85,27 @@ impl Ages {
                 let time_ms = if of.scope == "queue" { times.due_ms } else { times.accepted_ms };
                 now_ms.saturating_sub(time_ms).max(0)
             };
-            of.fields.push((NAME.into(), format!("{}.{:03}", age_ms / 1000, age_ms % 1000)));
+            of.push(NAME, &format!("{}.{:03}", age_ms / 1000, age_ms % 1000));
         }
         self.0 = used;
         Ok(())
     }
 }
 
-/// The value of a metric.
-pub(crate) fn value<'a>(of: &'a Measured, name: &str) -> Option<&'a str> {
-    of.fields.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
-}
-
-/// The value of a metric that is a whole number.
-pub(crate) fn number(of: &Measured, name: &str) -> Option<u64> {
-    value(of, name)?.parse().ok()
-}
-
 /// Whether no message waits for a group or work queue, wherever its offset is.
 fn awaits_nothing(of: &Measured) -> bool {
-    let Some(queue) = value(of, "queue") else { return number(of, "lag_messages") == Some(0) };
+    let Some(queue) = of.value("queue") else { return of.number("lag_messages") == Some(0) };
     // This one only records which dead letters are dealt with. No consumer is late for the others.
-    let is_record = queue == letters::GROUP && value(of, "topic").is_some_and(layout::is_of_dead_letters);
-    is_record || UNFINISHED.iter().all(|count| number(of, count).unwrap_or(0) == 0)
+    let is_record = queue == letters::GROUP && of.value("topic").is_some_and(layout::is_of_dead_letters);
+    is_record || UNFINISHED.iter().all(|count| of.number(count).unwrap_or(0) == 0)
 }
 
 /// The first message of a work queue that is due and not confirmed.
 fn first_due(client: &mut Client, queue: &Measured) -> Result<Option<u64>, Error> {
-    let (topic, name) = (value(queue, "topic").unwrap_or_default(), value(queue, "queue").unwrap_or_default());
+    let (topic, name) = (queue.value("topic").unwrap_or_default(), queue.value("queue").unwrap_or_default());
     let first = client.pending(topic, name, 0, 1).and_then(|pending| {
         // Otherwise the broker would go through all scheduled messages for nothing.
-        let has_due = ["ready_messages", "blocked_messages"].iter().any(|count| number(queue, count) > Some(0));
+        let has_due = ["ready_messages", "blocked_messages"].iter().any(|count| queue.number(count) > Some(0));
         let due = if has_due { client.due(topic, name, 0, 1)? } else { Vec::new() };
         Ok(pending.iter().map(|it| it.offset).chain(due.iter().map(|it| it.offset)).min())
     });
@@ -161,8 +151,7 @@ mod tests {
             ("topic=t group=g lag_messages=1", true),
             ("topic=t group=g lag_messages=0", false),
         ] {
-            let field = |word: &str| word.split_once('=').map(|(name, value)| (name.into(), value.into())).unwrap();
-            let of = Measured { scope: String::new(), fields: fields.split(' ').map(field).collect() };
+            let of = Measured::new("", fields.split(' ').map(|word| word.split_once('=').unwrap()));
             assert_eq!(awaits_nothing(&of), !has_age, "{fields}");
         }
     }

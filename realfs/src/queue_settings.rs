@@ -1,4 +1,4 @@
-//! The settings of a work queue, as the command line and HTTP show and compare them.
+//! The settings of a work queue, as the command line and HTTP show and check them.
 
 use plimsoll_core::queue_settings::QUEUE_SETTINGS;
 

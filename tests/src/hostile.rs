@@ -411,8 +411,7 @@ impl Usage {
 /// How much of `--memory` is in use.
 fn counted_kib(client: &mut Client) -> u64 {
     let all = client.metrics().expect("the broker answers the quiet client");
-    let (_, bytes) = all[0].fields.iter().find(|(name, _)| name == "memory_bytes").expect("it is among the first");
-    bytes.parse::<u64>().expect("it is a number") >> 10
+    all[0].number("memory_bytes").expect("it is among the first") >> 10
 }
 
 /// When the message in the middle of the topic was stored, in milliseconds since 1970.

@@ -104,7 +104,7 @@ fn fans_out(request: &Request) -> bool {
         Request::Topic { command: TopicCommand::PurgeAll | TopicCommand::ExtendQueue { .. }, .. }
         | Request::Log { command: LogCommand::Find { .. } | LogCommand::Status, .. }
         | Request::Group { command: GroupCommand::Pause { .. } | GroupCommand::DeleteGroup, .. }
-        | Request::Queue { command: QueueCommand::Configure { .. }, .. } => true,
+        | Request::Queue { command: QueueCommand::Configure { .. } | QueueCommand::Expect { .. }, .. } => true,
         _ => request.is_list(),
     }
 }

@@ -182,6 +182,15 @@ impl Memory {
         &self.0.permits
     }
 
+    /// The most bytes of messages in the next reply. A gateway keeps a reply several times, so it is a small part.
+    #[inline]
+    pub(crate) fn reply_bytes_max(&self) -> u64 {
+        match self.0.budget.get() {
+            0 => u64::MAX,
+            budget => budget / 64,
+        }
+    }
+
     /// How much must be left for clients before a reply of this size is built. Its buffer can have twice that size, and
     /// other requests go on meanwhile.
     pub(crate) fn room_for_reply(&self, bytes: u64) -> u64 {

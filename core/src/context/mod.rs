@@ -234,7 +234,7 @@ impl Context {
         let left = self.memory.left(MemoryCategory::Clients) / 8;
         // The last quarter is given out in small parts, so that thousands of reads at once don't use it up.
         let left = if left < self.memory.limit(MemoryCategory::Clients) / 32 { left / 256 } else { left };
-        self.config.fetch_bytes_max.min(left.max(REPLY_BYTES_MIN))
+        self.config.fetch_bytes_max.min(left.min(self.memory.reply_bytes_max()).max(REPLY_BYTES_MIN))
     }
 
     /// Whether a client has a right for the topic with this escaped name. Without users everybody has.

@@ -165,11 +165,8 @@ impl LogHandle {
 
     /// Fails if the topic would refuse this publish even when it is empty.
     pub(crate) fn check_fits(&self, publish: &Publish) -> Result<(), RequestError> {
-        let (log, size) = (self.borrow(), frame_bytes(publish));
-        match log.rules.capacity_bytes {
-            Some(capacity) if size > capacity => Err(never_fits(&log.identity.name, size, capacity)),
-            _ => self.check_publish(publish),
-        }
+        self.borrow().check_fits_when_empty(frame_bytes(publish))?;
+        self.check_publish(publish)
     }
 
     /// Stores a publish for which [`LogHandle::find_space_for_parts`] has found room. Returns its first offset.
@@ -179,6 +176,13 @@ impl LogHandle {
 }
 
 impl Log {
+    fn check_fits_when_empty(&self, size: u64) -> Result<(), RequestError> {
+        match self.rules.capacity_bytes {
+            Some(capacity) if size > capacity => Err(never_fits(&self.identity.name, size, capacity)),
+            _ => Ok(()),
+        }
+    }
+
     /// Where this publish was stored before (P16).
     #[inline]
     pub(super) fn known(&self, publish: &Publish) -> Option<StoredPublish> {
@@ -384,8 +388,8 @@ impl Log {
         if over == 0 {
             return None;
         }
-        if size > capacity {
-            return Some(Admission::Refused(never_fits(&self.identity.name, size, capacity)));
+        if let Err(error) = self.check_fits_when_empty(size) {
+            return Some(Admission::Refused(error));
         }
         if self.drops_oldest() {
             if !self.can_drop(over) {

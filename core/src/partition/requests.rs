@@ -121,12 +121,16 @@ impl Partition {
             {
                 self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
             }
-            QueueCommand::Configure { .. } if self.queues.is_being_created(group) => {
+            QueueCommand::Configure { .. } | QueueCommand::Expect { .. } if self.queues.is_being_created(group) => {
                 Ok(HandlerOutcome::wait([WakeCondition::Queue(self.id(), group.into())]))
             }
             QueueCommand::Configure { ref change } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.configure(cx, topic, op, change)
+            }
+            QueueCommand::Expect { ref settings } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.expect_settings(cx, topic, op, settings)
             }
             QueueCommand::Reserve { max, wait_ms, lease_ms, meta, shares_reply, .. } => {
                 let (queue, topic) = self.queue(group)?;

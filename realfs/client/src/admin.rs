@@ -2,6 +2,7 @@
 
 use crate::client::requests;
 use crate::level::Level;
+use crate::measured::Measured;
 use crate::place::SeekTo;
 use crate::position::Position;
 use crate::wire::{Fields, Word, decoded_text, parse_partition, words};
@@ -131,15 +132,6 @@ pub struct GroupStatus {
     pub paused: bool,
 }
 
-/// What a broker has measured about one thing: itself, a topic, a group and so on.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Measured {
-    /// The kind of thing: `broker`, `publish`, `refused`, `topic`, `group` or `queue`.
-    pub scope: String,
-    /// Names and values, in the order of the broker. The names of the thing come first.
-    pub fields: Vec<(String, String)>,
-}
-
 requests! {
     /// Pauses a group or a work queue: it gets no messages, also after a restart of the broker.
     fn pause(topic: &str, group: &str) -> () {
@@ -153,7 +145,7 @@ requests! {
 
     /// Everything that the broker measures. docs/protocol.md explains it.
     fn metrics() -> Vec<Measured> {
-        list("METRICS", None, &[], "METRIC ", measured)
+        list("METRICS", None, &[], "METRIC ", Measured::parse)
     }
 
     /// The state of a topic. With several partitions, its numbers are their sums.
@@ -280,14 +272,6 @@ fn is(text: String) -> impl Fn(&[u8]) -> Option<()> {
 
 pub(crate) fn setting_words<'a>(settings: &[(&'a str, &'a str)]) -> Vec<Word<'a>> {
     settings.iter().map(|(name, value)| Word::Setting(name, value)).collect()
-}
-
-fn measured(rest: &[u8]) -> Option<Measured> {
-    let mut words = std::str::from_utf8(rest).ok()?.split(' ');
-    let scope = words.next()?.to_owned();
-    let field =
-        |word: &str| word.split_once('=').map(|(name, value)| (name.to_owned(), decoded_text(value.as_bytes())));
-    Some(Measured { scope, fields: words.map(field).collect::<Option<_>>()? })
 }
 
 fn topic_status(rest: &[u8]) -> Option<TopicStatus> {

@@ -1,18 +1,13 @@
 //! Jobs: messages for later, the settings of a work queue, and the messages that have failed in it.
 
 use crate::admin::setting_words;
-use crate::cause::Cause;
 use crate::client::requests;
-use crate::error::{BrokerError, Code, Error};
+use crate::error::{BrokerError, Error};
 use crate::place::SeekTo;
 use crate::position::Position;
 use crate::session::Session;
 use crate::transport::Transport;
 use crate::wire::{Batch, Fields, Word, expect_reply, first_number, parse_number, words};
-
-/// The broker does not list these settings of a queue while they have these values.
-const UNLISTED: [(&str, &str); 4] =
-    [("timeout-ms", "0"), ("concurrency", "0"), ("rate", "0"), ("rate-period-ms", "1000")];
 
 /// A message that a work queue has never delivered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -104,7 +99,7 @@ impl FailedPage {
 
 requests! {
     /// As `open`, with settings such as `("order", "key")`. Returns whether the queue is new. If it was there with
-    /// other settings, the error has [`Cause::OtherSettings`], and `configure` changes them.
+    /// other settings, the error has [`OtherSettings`](crate::Cause::OtherSettings), and `configure` changes them.
     fn create_queue(topic: &str, queue: &str, at: SeekTo, settings: &[(&str, &str)]) -> bool {
         create_queue(topic, queue, at, settings)
     }
@@ -177,20 +172,8 @@ impl<T: Transport> Session<T> {
         if is_new || settings.is_empty() {
             return Ok(is_new);
         }
-        let listed = self.configure(topic, queue, &[]).await?;
-        for (name, value) in settings {
-            let mut all = listed.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain(UNLISTED);
-            let held = all.find(|(other, _)| other == name).map_or("default", |(_, held)| held);
-            let as_listed = if *value == "off" { "0" } else { value };
-            if as_listed != "default" && as_listed != held {
-                return Err(Error::Broker(BrokerError {
-                    code: Code::BadRequest.as_str().into(),
-                    fields: format!("cause={}", Cause::OtherSettings.as_str()),
-                    sentence: format!("work queue {queue} exists already, with {name}={held}; configure changes that"),
-                }));
-            }
-        }
-        Ok(false)
+        let request = [&[Word::Name(queue), Word::Text("expect")][..], &setting_words(settings)].concat();
+        self.ask("CONFIGURE", Some(topic), &request, "CONFIGURED ", |_| Some(false)).await
     }
 
     async fn configure(

@@ -174,6 +174,7 @@ mod kafka_transactions;
 mod kafka_users;
 mod level;
 mod login;
+mod measured;
 mod options;
 mod partitions;
 mod pipeline;
@@ -198,7 +199,7 @@ pub mod wire;
 mod worker;
 mod worker_terms;
 
-pub use admin::{GroupStatus, Hello, Measured, ScrubStatus, TopicStatus, TopicSummary};
+pub use admin::{GroupStatus, Hello, ScrubStatus, TopicStatus, TopicSummary};
 pub use cause::Cause;
 #[cfg(feature = "tokio")]
 pub use client::AsyncClient;
@@ -221,6 +222,7 @@ pub use kafka_transactions::{KafkaTransaction, KafkaTransactionPartition};
 pub use kafka_users::{KafkaAcl, KafkaUser};
 pub use level::Level;
 pub use login::Login;
+pub use measured::Measured;
 pub use options::Options;
 pub use partitions::Partition;
 pub use place::SeekTo;

@@ -1,6 +1,5 @@
 //! What commands know of a pair: which machine an address leads to.
 
-use crate::ages::{number, value};
 use plimsoll_client::{Client, Code, Error, Features, Measured, Options, addresses};
 use plimsoll_core::copies::PairPromise;
 use plimsoll_core::pair::{Difference, PairStatus};
@@ -11,25 +10,25 @@ use std::time::Duration;
 pub(super) fn status_in(all: &[Measured]) -> Option<PairStatus> {
     let pair = all.iter().find(|of| of.scope == "pair")?;
     Some(PairStatus {
-        is_primary: number(pair, "primary")? == 1,
-        partner: value(pair, "partner")?.into(),
-        is_linked: number(pair, "linked")? == 1,
-        obstacle: value(pair, "obstacle")?.into(),
-        set_aside: number(pair, "set_aside_messages")?,
-        partner_set_aside: number(pair, "partner_set_aside_messages")?,
+        is_primary: pair.number("primary")? == 1,
+        partner: pair.value("partner")?.into(),
+        is_linked: pair.number("linked")? == 1,
+        obstacle: pair.value("obstacle")?.into(),
+        set_aside: pair.number("set_aside_messages")?,
+        partner_set_aside: pair.number("partner_set_aside_messages")?,
         differences: all.iter().filter(|of| of.scope == "pair_difference").filter_map(difference).collect(),
         promise: all
             .iter()
             .find(|of| of.scope == "pair_promise")
-            .and_then(|of| PairPromise::of_word(value(of, "state")?)),
+            .and_then(|of| PairPromise::of_word(of.value("state")?)),
     })
 }
 
 fn difference(of: &Measured) -> Option<Difference> {
     Some(Difference {
-        setting: value(of, "setting")?.into(),
-        is_accepted: number(of, "accepted")? == 1,
-        description: value(of, "description")?.into(),
+        setting: of.value("setting")?.into(),
+        is_accepted: of.number("accepted")? == 1,
+        description: of.value("description")?.into(),
     })
 }
 

@@ -115,14 +115,8 @@ struct Counters {
 
 impl Counters {
     fn ask(client: &mut Client) -> Result<Counters, Error> {
-        let mut counters = Counters::default();
-        for (name, value) in client.metrics()?.into_iter().filter(|of| of.scope == "broker").flat_map(|of| of.fields) {
-            match name.as_str() {
-                "healed_files_total" => counters.healed_files = value.parse().unwrap_or(0),
-                "quarantined_topics" => counters.quarantined_topics = value.parse().unwrap_or(0),
-                _ => {}
-            }
-        }
-        Ok(counters)
+        let all = client.metrics()?;
+        let count = |name| all.iter().filter(|of| of.scope == "broker").find_map(|of| of.number(name)).unwrap_or(0);
+        Ok(Counters { healed_files: count("healed_files_total"), quarantined_topics: count("quarantined_topics") })
     }
 }

@@ -7,7 +7,6 @@ use super::table::{Column, Table, When};
 use super::transactions::{self, Blocker, duration_cell};
 use super::view::ViewArgs;
 use super::{escape, pair, topic_names};
-use crate::ages::value;
 use plimsoll_client::{Client, Error, Measured, TopicStatus, addresses};
 use plimsoll_core::copies::PairPromise;
 use plimsoll_core::pair::PairStatus;
@@ -157,7 +156,7 @@ fn weakened_promise(all: &[Measured]) -> Vec<String> {
 fn removed_jobs(all: &[Measured], logs: &[TopicStatus]) -> Vec<String> {
     let mut lines = Vec::new();
     for of in all {
-        let (Some(log), Some(count)) = (value(of, "topic"), value(of, "removed_jobs_total")) else { continue };
+        let (Some(log), Some(count)) = (of.value("topic"), of.value("removed_jobs_total")) else { continue };
         if count != "0" && logs.iter().any(|view| view.topic == log) {
             let jobs = if count == "1" { "job" } else { "jobs" };
             lines.push(format!(
@@ -174,12 +173,12 @@ fn broker_notes(all: &[Measured]) -> Vec<String> {
     let pair = pair::status_in(all);
     let mut lines: Vec<String> =
         pair.iter().flat_map(describe_pair).map(|line| escape::text(line).to_string()).collect();
-    for copy in all.iter().filter(|of| of.scope == "copy" && value(of, "left_out") == Some("1")) {
-        let name = escape::text(value(copy, "directory").unwrap_or_default());
+    for copy in all.iter().filter(|of| of.scope == "copy" && of.value("left_out") == Some("1")) {
+        let name = escape::text(copy.value("directory").unwrap_or_default());
         lines.push(format!("the copy {name} is left out; the last line COPY_LEFT_OUT or COPY_LOST says what to do"));
     }
-    for store in all.iter().filter(|of| of.scope == "copy" && value(of, "refuses_deletions") == Some("1")) {
-        let name = escape::text(value(store, "directory").unwrap_or_default());
+    for store in all.iter().filter(|of| of.scope == "copy" && of.value("refuses_deletions") == Some("1")) {
+        let name = escape::text(store.value("directory").unwrap_or_default());
         lines.push(format!("the store {name} refuses deletions, so it grows; the last line COPY_GROWS says why"));
     }
     lines
@@ -258,8 +257,8 @@ fn holders_cell(holders: &[String]) -> String {
 /// The groups and work queues that retention waits for, by topic.
 fn retention_holders(all: &[Measured], owners: &Owners) -> BTreeMap<String, Vec<String>> {
     let mut holders = BTreeMap::<String, Vec<String>>::new();
-    for of in all.iter().filter(|of| value(of, "holds_retention") == Some("1")) {
-        if let (Some(topic), Some(name)) = (value(of, "topic"), value(of, &of.scope)) {
+    for of in all.iter().filter(|of| of.value("holds_retention") == Some("1")) {
+        if let (Some(topic), Some(name)) = (of.value("topic"), of.value(&of.scope)) {
             let names = holders.entry(owners.topic_of(topic).into()).or_default();
             if !names.iter().any(|known| known == name) {
                 names.push(name.into());

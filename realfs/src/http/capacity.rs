@@ -19,7 +19,7 @@ use tokio::time::timeout;
 pub(super) const CONNECTION_BYTES: u64 = 32 << 10;
 /// However small `--memory` is, there is room for so many connections, and for an answer of the largest size.
 const CONNECTIONS_MIN: u64 = 64;
-const ANSWER_BYTES_MIN: u64 = 16 << 20;
+const ANSWER_BYTES_MIN: u64 = 8 << 20;
 /// So many connections are kept from waiting for messages, or a quarter if that is less.
 const CONNECTIONS_WITHOUT_WAIT: u64 = 64;
 /// The message that ends a wait in the broker arrives before there is memory for it, and can have a megabyte.
@@ -72,8 +72,7 @@ impl Capacity {
             direct_waits: waits(quarter.div_ceil(4) * 3),
             shared_waits: waits(quarter),
             answers: of_memory("answers", 16, ANSWER_BYTES_MIN, u64::MAX),
-            // It does not grow with --memory.
-            metrics: of_memory("unread answers of /metrics", u64::MAX, ANSWER_BYTES_MIN, u64::MAX),
+            metrics: of_memory("unread answers of /metrics", 64, ANSWER_BYTES_MIN, u64::MAX),
             idle_connections: quarter,
         }
     }

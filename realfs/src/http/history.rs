@@ -6,7 +6,6 @@
 use super::access::Access;
 use super::measures::Measures;
 use super::measuring_thread::MeasuringThread;
-use crate::ages::{number, value};
 use plimsoll_client::{Client, Error, Measured};
 use plimsoll_core::format::layout;
 use serde_json::{Map, Value, json};
@@ -188,10 +187,10 @@ fn series<'a, const N: usize>(
 fn readings_of_queues(all: &[Measured], owners: &Owners) -> BTreeMap<(String, String), [u64; 5]> {
     let mut readings = BTreeMap::<_, [u64; 5]>::new();
     for of in all {
-        let (Some(log), Some(queue)) = (value(of, "topic"), value(of, "queue")) else { continue };
+        let (Some(log), Some(queue)) = (of.value("topic"), of.value("queue")) else { continue };
         let topic = owners.get(log).map_or(log, String::as_str);
         let (sums, get) =
-            (readings.entry((topic.into(), queue.into())).or_default(), |name| number(of, name).unwrap_or(0));
+            (readings.entry((topic.into(), queue.into())).or_default(), |name| of.number(name).unwrap_or(0));
         sums[0] += get("ready_messages") + get("held_back_messages");
         sums[1] += get("reserved_messages") + get("dying_messages");
         sums[2] += get("delayed_messages") + get("damaged_messages");
@@ -206,14 +205,14 @@ fn readings<'a>(all: &'a [Measured], owners: &'a Owners) -> BTreeMap<&'a str, Re
     let mut readings = BTreeMap::<_, Reading>::new();
     let mut consumer_lags = BTreeMap::<_, u64>::new();
     for of in all {
-        let Some(log) = value(of, "topic") else { continue };
+        let Some(log) = of.value("topic") else { continue };
         let owner = owners.get(log).map(String::as_str).filter(|topic| *topic != log);
         for topic in owner.into_iter().chain([log]) {
-            let (reading, get) = (readings.entry(topic).or_default(), |name| number(of, name).unwrap_or(0));
+            let (reading, get) = (readings.entry(topic).or_default(), |name| of.number(name).unwrap_or(0));
             reading.counters[0] += get("published_messages_total");
             reading.counters[1] += get("delivered_messages_total");
             reading.counters[2] += get("dead_letters_total");
-            let lag = consumer_lags.entry((topic, value(of, "group"), value(of, "queue"))).or_default();
+            let lag = consumer_lags.entry((topic, of.value("group"), of.value("queue"))).or_default();
             *lag += get("lag_messages") + get("ready_messages") + get("blocked_messages");
             reading.lag = reading.lag.max(*lag);
         }
@@ -223,7 +222,7 @@ fn readings<'a>(all: &'a [Measured], owners: &'a Owners) -> BTreeMap<&'a str, Re
 
 /// The number of all forces, and their time in seconds.
 fn forces(all: &[Measured]) -> (f64, f64) {
-    let histogram = all.iter().find_map(|of| value(of, "force_seconds")).unwrap_or_default();
+    let histogram = all.iter().find_map(|of| of.value("force_seconds")).unwrap_or_default();
     let part = |name| histogram.split(',').find_map(|part| part.strip_prefix(name)?.parse().ok()).unwrap_or(0.0);
     (part("inf:"), part("sum:"))
 }
@@ -233,11 +232,11 @@ mod tests {
     use super::*;
 
     fn measured(scope: &str, topic: &str, name: &str, number: u64) -> Measured {
-        let mut fields = vec![("topic".into(), topic.into()), (name.into(), number.to_string())];
+        let mut measured = Measured::new(scope, [("topic", topic), (name, &number.to_string())]);
         if scope != "topic" {
-            fields.push((scope.into(), "billing".into()));
+            measured.push(scope, "billing");
         }
-        Measured { scope: scope.into(), fields }
+        measured
     }
 
     #[test]

@@ -6,7 +6,7 @@ use super::access::Access;
 use super::caller::Caller;
 use super::family::Family;
 use super::{console, process};
-use crate::ages::{self, Ages, value};
+use crate::ages::{self, Ages};
 use plimsoll_client::{Client, Code, Error, Measured};
 use plimsoll_core::broker::metrics::SCOPES;
 use plimsoll_core::metric::{Metric, MetricKind};
@@ -59,9 +59,9 @@ pub(super) static FAMILIES: LazyLock<Vec<Family>> = LazyLock::new(|| {
 /// The values that say whether the process serves or waits.
 pub(super) fn role(is_ready: bool, is_standby: bool, lacks_store: bool, silence: Option<Duration>) -> Measured {
     let flags = [(READY, is_ready), (STANDBY, is_standby), (NO_STORE, lacks_store)];
-    let mut fields = Vec::from(flags.map(|(metric, flag)| (metric.name.into(), u8::from(flag).to_string())));
-    fields.extend(silence.map(|silence| (SILENCE.name.into(), silence.as_secs().to_string())));
-    Measured { scope: "broker".into(), fields }
+    let mut fields = Vec::from(flags.map(|(metric, flag)| (metric.name, u8::from(flag).to_string())));
+    fields.extend(silence.map(|silence| (SILENCE.name, silence.as_secs().to_string())));
+    Measured::new("broker", fields)
 }
 
 /// How much is asked of the broker.
@@ -160,7 +160,7 @@ impl Measures {
             Ok(all) => (all, None),
             Err(error) => (Vec::new(), Some(error)),
         };
-        let is_full = all.iter().find_map(|of| value(of, "disk_full")) == Some("1");
+        let is_full = all.iter().find_map(|of| of.value("disk_full")) == Some("1");
         all.push(role(trouble.is_none(), false, false, None));
         all.extend(process::measure(&self.data, is_full));
         all.push(process::event_loop(self.access.longest_turn()));

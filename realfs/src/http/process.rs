@@ -74,9 +74,8 @@ impl Space {
 
 /// Measures. `is_full`: the broker refuses to publish, because the disk is full.
 pub(super) fn measure(data: &Path, is_full: bool) -> Vec<Measured> {
-    let of = |scope: &str, fields: Vec<(&str, Option<String>)>| Measured {
-        scope: scope.to_owned(),
-        fields: fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect(),
+    let of = |scope: &str, fields: Vec<(&str, Option<String>)>| {
+        Measured::new(scope, fields.into_iter().filter_map(|(name, value)| Some((name, value?))))
     };
     let disk = rustix::fs::statvfs(data).ok().map(|disk| Space {
         size_bytes: disk.f_blocks * disk.f_frsize,
@@ -117,7 +116,7 @@ pub(super) fn measure(data: &Path, is_full: bool) -> Vec<Measured> {
 
 pub(super) fn event_loop(longest_turn: Duration) -> Measured {
     let seconds = format!("{}.{:06}", longest_turn.as_secs(), longest_turn.subsec_micros());
-    Measured { scope: "event_loop".to_owned(), fields: [("longest_turn_seconds".to_owned(), seconds)].into() }
+    Measured::new("event_loop", [("longest_turn_seconds", seconds)])
 }
 
 /// Notes the time of the start.

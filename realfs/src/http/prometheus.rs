@@ -43,10 +43,8 @@ fn write_metric(out: &mut String, family: &Family, metric: &Metric, at: usize, l
     let mut is_first = true;
     for (labels, of) in labelled {
         // Nearly always the value stands in its place.
-        let expected = of.fields.get(family.labels.len() + at).filter(|(known, _)| known == metric.name);
-        let Some((_, value)) = expected.or_else(|| of.fields.iter().find(|(known, _)| known == metric.name)) else {
-            continue;
-        };
+        let expected = of.field(family.labels.len() + at).filter(|(known, _)| *known == metric.name);
+        let Some(value) = expected.map(|(_, value)| value).or_else(|| of.value(metric.name)) else { continue };
         if std::mem::take(&mut is_first) {
             let _ = writeln!(out, "# HELP {name} {help}\n# TYPE {name} {kind}");
         }
@@ -79,7 +77,7 @@ fn write_histogram(out: &mut String, name: &str, labels: &str, value: &str) {
 
 /// `topic="orders",group="billing"`.
 fn labels(family: &Family, of: &Measured) -> String {
-    let own = of.fields.iter().take(family.labels.len()).filter(|(name, _)| family.labels.contains(&name.as_str()));
+    let own = of.fields().take(family.labels.len()).filter(|(name, _)| family.labels.contains(name));
     own.map(|(name, value)| format!("{name}=\"{}\"", escape(value))).collect::<Vec<_>>().join(",")
 }
 
@@ -94,10 +92,7 @@ mod tests {
 
     #[test]
     fn values_of_one_metric_stand_together_under_their_help() {
-        let measured = |scope: &str, fields: &[(&str, &str)]| Measured {
-            scope: scope.into(),
-            fields: fields.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect(),
-        };
+        let measured = |scope: &str, fields: &[(&str, &str)]| Measured::new(scope, fields.iter().copied());
         let text = write(&[
             measured("topic", &[("topic", "a"), ("bytes", "1"), ("segments", "2")]),
             measured("publish", &[("level", "DURABLE"), ("seconds", "0.001:2,inf:3,sum:0.5")]),

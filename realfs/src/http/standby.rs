@@ -143,12 +143,11 @@ fn measure((state, pair): (StandbyState, Option<PairStatus>), data: &Path) -> Ve
     let mut all = process::measure(data, false);
     all.push(role(false, true, matches!(state, StandbyState::NoStore), silence));
     for pair in pair.iter().flat_map(of_pair) {
-        let labels = pair.labels.into_iter().map(|(name, text)| (name.to_owned(), text));
         let values = pair.values.into_iter().filter_map(|(name, value)| match value {
-            Value::Number(number) => Some((name.to_owned(), number.digits.to_string())),
+            Value::Number(number) => Some((name, number.digits.to_string())),
             _ => None,
         });
-        all.push(Measured { scope: pair.scope.into(), fields: labels.chain(values).collect() });
+        all.push(Measured::new(pair.scope, pair.labels.into_iter().chain(values)));
     }
     all
 }

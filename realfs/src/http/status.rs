@@ -58,7 +58,7 @@ fn object(family: &Family, of: &Measured) -> Map<String, Value> {
         true => histogram(text),
         false => number(text),
     };
-    of.fields.iter().map(|(name, text)| (name.clone(), value(name, text))).collect()
+    of.fields().map(|(name, text)| (name.to_owned(), value(name, text))).collect()
 }
 
 /// How many observations are not above each bound, and the sum of all.

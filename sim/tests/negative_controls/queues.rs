@@ -62,3 +62,12 @@ pub(super) fn a_purged_job_stays_finished(planted: Option<Planted>) -> bool {
     h.kill_and_restart(config);
     ask(&mut h, &["QUEUES"]).contains(" confirmed=1 ")
 }
+
+pub(super) fn a_refused_ack_of_a_position_brings_its_messages_again(planted: Option<Planted>) -> bool {
+    let (mut h, _) = started(planted);
+    ask(&mut h, &["CREATE @t partitions=2", "PUB @t#1 DURABLE a", "PUB @t#1 DURABLE b"]);
+    let (reader, parts) = (h.connect(), "PUB @missing DURABLE x\nACK @t g 1:0\n");
+    h.ask(reader, b"ENABLE partitions\nFETCH @t g 1 0\n");
+    assert!(h.ask(reader, format!("TX DURABLE {}\n{parts}\n", parts.len()).as_bytes()).starts_with("ERR NO_TOPIC"));
+    h.ask(reader, b"FETCH @t g 1 0\n").ends_with("MSG 0 a\nEND 1\n")
+}

@@ -120,6 +120,14 @@ pub(crate) struct FanOut {
 }
 
 impl Request {
+    /// The request without the positions and the consumer's name that wrap it. Match on this before it is routed.
+    pub(crate) fn unwrapped(&self) -> &Request {
+        match self {
+            Request::At { request, .. } | Request::As { request, .. } => request.unwrapped(),
+            _ => self,
+        }
+    }
+
     /// The nearest verb of the line protocol, for people.
     pub(crate) fn verb(&self) -> &'static str {
         match self {
@@ -167,17 +175,16 @@ impl Request {
 
     /// Whether it creates a topic or a work queue. In a pair that is a change too.
     pub(crate) fn is_creation(&self) -> bool {
-        match self {
+        matches!(
+            self.unwrapped(),
             Request::Topic { command: TopicCommand::Create { .. } | TopicCommand::ExtendQueue { .. }, .. }
-            | Request::Queue { command: QueueCommand::Open { .. }, .. } => true,
-            Request::At { request, .. } | Request::As { request, .. } => request.is_creation(),
-            _ => false,
-        }
+                | Request::Queue { command: QueueCommand::Open { .. }, .. }
+        )
     }
 
     /// The escaped name of its topic. A READ has that of its first one.
     pub(crate) fn topic(&self) -> Option<&str> {
-        match self {
+        match self.unwrapped() {
             Request::Publish(Publish { topic, .. })
             | Request::Topic { topic, .. }
             | Request::Log { topic, .. }
@@ -188,7 +195,6 @@ impl Request {
             Request::KafkaTopic { topic, .. } | Request::Config { topic, .. } => Some(topic),
             Request::Partition { place, .. } => Some(&place.topic),
             Request::Broker { command: BrokerCommand::Read { from, .. } } => Some(name_of(&from.first()?.0)),
-            Request::At { request, .. } | Request::As { request, .. } => request.topic(),
             _ => None,
         }
     }
@@ -257,8 +263,8 @@ impl Request {
 
     /// Its result if it has waited in vain.
     pub(crate) fn result_at_deadline(&self) -> Result<Reply, RequestError> {
-        match self {
-            _ if self.is_delivery() => Ok(Reply::no_messages()),
+        match self.unwrapped() {
+            request if request.is_delivery() => Ok(Reply::no_messages()),
             Request::Broker { command: BrokerCommand::Read { .. } } => Ok(Reply::no_messages()),
             Request::Broker { command: BrokerCommand::Await { .. } } => Ok(Reply::Ready(Vec::new())),
             Request::Broker { command: BrokerCommand::AwaitChange { .. } } => Ok(Reply::Watched { has_changed: false }),
@@ -270,7 +276,6 @@ impl Request {
             Request::Partition { command, .. } if let PartitionCommand::Append { .. } = **command => {
                 Err(KafkaError::TooFewCopies.into())
             }
-            Request::At { request, .. } | Request::As { request, .. } => request.result_at_deadline(),
             _ => Err(RequestError::new(Code::Stopping, "the broker is stopping; send the request again later")),
         }
     }
@@ -279,7 +284,7 @@ impl Request {
     pub(crate) fn memory(&self) -> u64 {
         // The value of a message keeps the buffers in which it was received.
         let buffer_bytes = u64::from(RECEIVED_BYTES_MAX);
-        match self {
+        match self.unwrapped() {
             Request::Publish(publish) if let Content::Message { .. } = publish.content => {
                 content_bytes(publish) + buffer_bytes
             }
@@ -306,7 +311,6 @@ impl Request {
                 content_bytes(publish)
             }
             Request::Broker { command: BrokerCommand::Await { awaited, .. } } => 1024 * awaited.len() as u64,
-            Request::At { request, .. } => request.memory(),
             _ => 0,
         }
     }

@@ -29,6 +29,9 @@ commands! {
         verb "CONFIGURE", needs if change.is_empty() { Observe } else { Manage }, changes !change.is_empty(),
         returns QueueSettings { Reply::Configured(settings) => *settings };
 
+    /// Returns all settings, or fails if one of these has another value.
+    Expect { settings: Box<QueueSettings> } verb "CONFIGURE", needs Observe;
+
     Reserve {
         /// Creates the queue if there is none of this name.
         makes: bool,

@@ -23,13 +23,12 @@ struct PartRole {
 impl PartRole {
     /// `None`: a transaction can't have such a part.
     fn of(part: &Request) -> Option<PartRole> {
-        match part {
+        match part.unwrapped() {
             Request::Publish(publish) => Some(PartRole { level: Some(publish.level), has_id: publish.id.is_some() }),
             Request::Group { command: GroupCommand::Ack { level, .. }, .. }
             | Request::Queue { command: QueueCommand::Confirm { level, .. }, .. } => {
                 Some(PartRole { level: *level, has_id: false })
             }
-            Request::At { request, .. } => PartRole::of(request),
             _ => None,
         }
     }
@@ -114,12 +113,8 @@ impl Transaction {
     }
 
     pub(crate) fn has_ack(&self) -> bool {
-        fn is_ack(part: &Request) -> bool {
-            match part {
-                Request::At { request, .. } | Request::As { request, .. } => is_ack(request),
-                _ => matches!(part, Request::Group { command: GroupCommand::Ack { .. }, .. }),
-            }
-        }
+        let is_ack =
+            |part: &Request| matches!(part.unwrapped(), Request::Group { command: GroupCommand::Ack { .. }, .. });
         self.parts.iter().any(is_ack)
     }
 

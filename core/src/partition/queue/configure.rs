@@ -1,9 +1,10 @@
 //! CONFIGURE, and the other changes of a queue's settings.
 
 use super::Queue;
-use super::settings::{check_effect, check_settings};
+use super::settings::{check_effect, check_settings, listed_for};
 use crate::api::Reply;
 use crate::context::Context;
+use crate::error::{ErrorKind, RequestError};
 use crate::io::StorageError;
 use crate::operation::{Caller, HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::partition::settings::{not_stored, storage_error};
@@ -11,6 +12,7 @@ use crate::partition::topic::PartitionState;
 use crate::queue_settings::{QueueChange, QueueSettings};
 use alloc::boxed::Box;
 use alloc::format;
+use alloc::vec::Vec;
 
 impl Queue {
     /// Stores a change, one at a time, and replies with the settings that hold then.
@@ -32,6 +34,29 @@ impl Queue {
         check_effect(&named, &toml.queue)?;
         self.settings.store(cx, self.ledger.log(), toml, Some(op.clone()));
         Ok(HandlerOutcome::BLOCKING)
+    }
+
+    /// Replies with the settings, unless one of the `expected` has another value.
+    pub(in crate::partition) fn expect_settings(
+        &self,
+        cx: &Context,
+        topic: &PartitionState,
+        op: &Operation,
+        expected: &QueueSettings,
+    ) -> HandlerResult {
+        let in_effect = self.settings.in_effect(cx, topic, self.leases().backoff());
+        let mut others = Vec::new();
+        for (row, value) in expected.iter() {
+            let held = in_effect.get_or_default(row.setting);
+            if held != value {
+                others.push(format!("{}={}", row.name, row.show(held)));
+            }
+        }
+        if others.is_empty() {
+            return Ok(HandlerOutcome::Done(self.configured(cx, topic, &op.caller)));
+        }
+        let message = format!("work queue {} exists already, with {}", self.name, others.join(" "));
+        Err(RequestError::new(ErrorKind::OtherSettings, message))
     }
 
     /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.
@@ -77,6 +102,7 @@ impl Queue {
     }
 
     fn configured(&self, cx: &Context, topic: &PartitionState, caller: &Caller) -> Reply {
-        Reply::Configured(Box::new(self.settings.in_effect(cx, topic, self.leases().backoff(), caller)))
+        let in_effect = self.settings.in_effect(cx, topic, self.leases().backoff());
+        Reply::Configured(Box::new(listed_for(caller, in_effect)))
     }
 }

@@ -80,14 +80,8 @@ impl StoredSettings {
         Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) }
     }
 
-    /// The settings in effect, including defaults, for the reply to this caller's CONFIGURE.
-    pub(super) fn in_effect(
-        &self,
-        cx: &Context,
-        topic: &PartitionState,
-        backoff: Backoff,
-        caller: &Caller,
-    ) -> QueueSettings {
+    /// The settings in effect, including defaults.
+    pub(super) fn in_effect(&self, cx: &Context, topic: &PartitionState, backoff: Backoff) -> QueueSettings {
         let mut all = QueueSettings::NONE;
         for row in QUEUE_SETTINGS {
             all.set(row.setting, Some(self.toml.queue.get_or_default(row.setting)));
@@ -95,17 +89,6 @@ impl StoredSettings {
         all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, None)));
         all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
         all.set(QueueSetting::RetryMaxMs, Some(backoff.longest_ms));
-        // Older clients don't know the following settings, so the reply lists them only if they are in use.
-        for setting in [QueueSetting::TimeoutMs, QueueSetting::Concurrency, QueueSetting::Rate] {
-            all.set(setting, self.toml.queue.get(setting).filter(|value| *value > 0));
-        }
-        if all.get(QueueSetting::Rate).is_none() {
-            all.set(QueueSetting::RatePeriodMs, self.toml.queue.get(QueueSetting::RatePeriodMs));
-        }
-        // Setting the lease sets `redis-lease` too, so it is listed only after `ENABLE job-details`.
-        if !caller.usage().wants_job_details {
-            all.set(QueueSetting::RedisLease, None);
-        }
         all
     }
 
@@ -151,6 +134,23 @@ impl StoredSettings {
         }
         Some((configure, Ok(())))
     }
+}
+
+/// Those of the settings in effect that the reply to this caller's CONFIGURE lists.
+pub(super) fn listed_for(caller: &Caller, mut all: QueueSettings) -> QueueSettings {
+    let has_rate = all.get_or_default(QueueSetting::Rate) > 0;
+    for row in &QUEUE_SETTINGS[QueueSetting::TimeoutMs as usize..] {
+        let is_listed = match row.setting {
+            // Setting the lease sets it too.
+            QueueSetting::RedisLease => caller.usage().wants_job_details,
+            QueueSetting::RatePeriodMs if has_rate => true,
+            _ => all.get_or_default(row.setting) != row.default,
+        };
+        if !is_listed {
+            all.set(row.setting, None);
+        }
+    }
+    all
 }
 
 /// Fails if a work queue of this topic can't have these settings.

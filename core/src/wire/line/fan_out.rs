@@ -89,6 +89,7 @@ impl FanOut {
         // A worker asks for its settings, and must go on beside a partition that is set aside.
         let only_asks = match &self.request {
             Request::Queue { command: QueueCommand::Configure { change }, .. } => change.is_empty(),
+            Request::Queue { command: QueueCommand::Expect { .. }, .. } => true,
             _ => false,
         };
         if let Some((index, mut error)) = failure.filter(|_| !only_asks || first.is_none()) {

@@ -62,9 +62,13 @@ static VERBS: [(Verb, ReadWords); 51] = [
             Ok(command::Open { topic, group, at, makes_topic: false, settings }.into())
         },
     ),
-    (Verb { name: "CONFIGURE", usage: "CONFIGURE [@topic] <group> [<setting>=<value>|default]…" }, |words| {
-        Ok(command::Configure { topic: words.topic()?, group: words.group()?, change: Box::new(words.queue_change()?) }
-            .into())
+    (Verb { name: "CONFIGURE", usage: "CONFIGURE [@topic] <group> [expect] [<setting>=<value>|default]…" }, |words| {
+        let (topic, group, only_compares) = (words.topic()?, words.group()?, words.takes("expect"));
+        let change = words.queue_change()?;
+        if only_compares {
+            return Ok(command::Expect { topic, group, settings: Box::new(change.apply(QueueSettings::NONE)) }.into());
+        }
+        Ok(command::Configure { topic, group, change: Box::new(change) }.into())
     }),
     (
         Verb { name: "RESERVE", usage: "RESERVE [@topic] <group> <max messages> <wait ms> <lease ms>|default [META]" },

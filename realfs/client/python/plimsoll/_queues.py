@@ -7,13 +7,9 @@ from datetime import datetime
 
 from . import _requests as requests
 from ._engine import Engine
-from ._errors import Refused
 from ._protocol import Gap, Message
 from ._requests import Lease, Setting
 from ._steps import Steps
-
-UNLISTED = {"timeout-ms": "0", "concurrency": "0", "rate": "0", "rate-period-ms": "1000"}
-"""The broker does not list these settings while they have these values."""
 
 
 def create(
@@ -22,11 +18,7 @@ def create(
     """Whether the queue is new. A return says that it has these settings."""
     opened = yield from engine.ask(requests.create_queue(topic, queue, at, settings))
     if not opened.is_new and settings:
-        held = UNLISTED | (yield from engine.ask(requests.configure(topic, queue, {})))
-        for name, value in requests.as_sent(settings).items():
-            if ("0" if value == "off" else value) not in ("default", held.get(name)):
-                sentence = f"work queue {queue} exists already, with {name}={held.get(name)}; configure changes that"
-                raise Refused("BAD_REQUEST;cause=other-settings", sentence)
+        yield from engine.ask(requests.expect_settings(topic, queue, settings))
     return opened.is_new
 
 

@@ -163,6 +163,10 @@ def configure(topic: str | None, queue: str, settings: Mapping[str, Setting]) ->
     return _ask_group("CONFIGURE", _group(topic, queue), _words(settings), "CONFIGURED ", fields)
 
 
+def expect_settings(topic: str | None, queue: str, settings: Mapping[str, Setting]) -> Request[dict[str, str]]:
+    return _ask_group("CONFIGURE", _group(topic, queue), ["expect", *_words(settings)], "CONFIGURED ", fields)
+
+
 def claim(
     topic: str | None, queue: str, max: int, idle_ms: int | None, lease_ms: int, first: int
 ) -> Request[list[Message | Gap]]:
@@ -215,12 +219,7 @@ def busy(topic: str | None, queue: str, job: Location, for_ms: int, fills_worker
 
 
 def _words(settings: Mapping[str, Setting]) -> list[str]:
-    return [f"{key}={value}" for key, value in as_sent(settings).items()]
-
-
-def as_sent(settings: Mapping[str, Setting]) -> dict[str, str]:
-    """Settings in the form of requests and replies."""
-    return {field_name("a setting", key).replace("_", "-"): _setting(key, value) for key, value in settings.items()}
+    return [f"{field_name('a setting', key).replace('_', '-')}={_setting(key, value)}" for key, value in settings.items()]
 
 
 def _setting(key: str, value: Setting) -> str:

@@ -127,8 +127,8 @@ fn a_dropped_publisher_sends_what_it_has() {
 #[test]
 fn labels_are_decoded() {
     run(vec![expect("METRICS\n"), reply("METRIC copy copy=/a%20b%3D%25%0A%C3%A9 old=100%\nEND 1\n")], |mut client| {
-        let fields = [("copy".to_owned(), "/a b=%\né".to_owned()), ("old".to_owned(), "100%".to_owned())];
-        assert_eq!(client.metrics().unwrap()[0].fields, fields);
+        let fields = [("copy", "/a b=%\né"), ("old", "100%")];
+        assert_eq!(Vec::from_iter(client.metrics().unwrap()[0].fields()), fields);
     });
 }
 

@@ -57,6 +57,6 @@ impl Topics {
 /// The buckets of a histogram are cumulative, so the one without a bound counts everything.
 fn forces_in(metrics: &[Measured]) -> Option<u64> {
     let broker = metrics.iter().find(|measured| measured.scope == "broker")?;
-    let (_, buckets) = broker.fields.iter().find(|(name, _)| name == "force_seconds")?;
+    let buckets = broker.value("force_seconds")?;
     buckets.split(',').find_map(|bucket| bucket.strip_prefix("inf:"))?.parse().ok()
 }

@@ -2,7 +2,6 @@
 
 use super::super::partitions::Owners;
 use super::super::{backup, escape, time};
-use crate::ages::{number, value};
 use crate::server::connect_as_operator;
 use plimsoll_client::{Client, Error, Features, Measured, Options};
 use plimsoll_core::format::layout;
@@ -62,7 +61,7 @@ fn ask(mut client: Client, data: &Path, backups: Option<&Path>) -> Result<Checkl
     if metrics.of("setup").next().is_none() {
         return Ok(Checklist::NotChecked(format!("{}, which can't tell its setup", needs_restart(&version))));
     }
-    let logs = metrics.of("topic").filter_map(|topic| value(topic, "topic"));
+    let logs = metrics.of("topic").filter_map(|topic| topic.value("topic"));
     let owners = Owners::ask(&mut client, logs)?;
     let mut results = vec![
         ("disk", disk(&metrics)),
@@ -87,7 +86,7 @@ impl Metrics {
     }
 
     fn number(&self, scope: &'static str, name: &str) -> Option<u64> {
-        number(self.of(scope).next()?, name)
+        self.of(scope).next()?.number(name)
     }
 
     fn is_set_up(&self, name: &str) -> bool {
@@ -109,8 +108,8 @@ impl Metrics {
 }
 
 fn disk(metrics: &Metrics) -> Result<String, String> {
-    if let Some(copy) = metrics.of("copy").find(|copy| number(copy, "complete") == Some(0)) {
-        let directory = escape::text(value(copy, "directory").unwrap_or_default());
+    if let Some(copy) = metrics.of("copy").find(|copy| copy.number("complete") == Some(0)) {
+        let directory = escape::text(copy.value("directory").unwrap_or_default());
         return Err(format!("the copy {directory} is not complete; see plimsoll status"));
     }
     match metrics.of("copy").next() {
@@ -143,10 +142,10 @@ fn tls(metrics: &Metrics) -> Result<String, String> {
 
 fn retention(metrics: &Metrics, owners: &Owners) -> Result<String, String> {
     let mut unbounded = BTreeSet::new();
-    for topic in metrics.of("topic").filter(|topic| number(topic, "keeps_everything") == Some(1)) {
-        let log = value(topic, "topic").unwrap_or_default();
+    for topic in metrics.of("topic").filter(|topic| topic.number("keeps_everything") == Some(1)) {
+        let log = topic.value("topic").unwrap_or_default();
         // Every broker has this topic, and dead letters wait for a person.
-        let is_unused = log == layout::DEFAULT_TOPIC && number(topic, "next_offset") == Some(0);
+        let is_unused = log == layout::DEFAULT_TOPIC && topic.number("next_offset") == Some(0);
         if !is_unused && !layout::is_of_dead_letters(log) {
             unbounded.insert(owners.topic_of(log).to_owned());
         }
@@ -161,7 +160,7 @@ fn retention(metrics: &Metrics, owners: &Owners) -> Result<String, String> {
 fn jobs(client: &mut Client, metrics: &Metrics, owners: &Owners) -> Result<Result<String, String>, Error> {
     let (mut can_hang, mut can_fail_for_ever) = (BTreeSet::new(), BTreeSet::new());
     for queue in metrics.of("queue") {
-        let (log, name) = (value(queue, "topic").unwrap_or_default(), value(queue, "queue").unwrap_or_default());
+        let (log, name) = (queue.value("topic").unwrap_or_default(), queue.value("queue").unwrap_or_default());
         if layout::is_of_dead_letters(log) {
             continue;
         }
@@ -196,7 +195,7 @@ fn jobs(client: &mut Client, metrics: &Metrics, owners: &Owners) -> Result<Resul
 }
 
 fn schedules(metrics: &Metrics) -> Result<String, String> {
-    let name = |of: &Measured| ["schedule", "topic"].map(|label| value(of, label).unwrap_or_default()).join(" of ");
+    let name = |of: &Measured| ["schedule", "topic"].map(|label| of.value(label).unwrap_or_default()).join(" of ");
     let delayed = BTreeSet::from_iter(metrics.of("schedule").map(name));
     if !delayed.is_empty() {
         return Err(format!("runs of {} wait or are skipped; see plimsoll schedule list", list(&delayed)));
@@ -245,13 +244,13 @@ fn needs_restart(version: &str) -> String {
 }
 
 fn pair(status: &Measured, metrics: &Metrics) -> Result<String, String> {
-    let text = |of: &Measured, name: &str| escape::text(value(of, name).unwrap_or_default());
-    let has = |name: &str| number(status, name) > Some(0);
+    let text = |of: &Measured, name: &str| escape::text(of.value(name).unwrap_or_default());
+    let has = |name: &str| status.number(name) > Some(0);
     if !has("ready") {
         return Err(format!("no standby could take over: {}", text(status, "obstacle")));
     }
     let promise = metrics.of("pair_promise").next();
-    match promise.and_then(|promise| value(promise, "state")) {
+    match promise.and_then(|promise| promise.value("state")) {
         Some("direct" | "store") => {}
         None => return Err("a takeover can lack DURABLE messages; upgrade the broker".into()),
         Some(_) => return Err(promise.map(|promise| text(promise, "description")).unwrap_or_default()),

@@ -1,7 +1,7 @@
 //! What is shown, as plain data. It is made from two replies to METRICS: from their difference come the messages per second.
 
 use super::super::partitions::{Owners, merge_rows};
-use crate::ages::{self, Ages, number, value};
+use crate::ages::{self, Ages};
 use plimsoll_client::{Client, Error, Measured};
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ impl Sample {
         let mut all = client.metrics()?;
         let taken = Instant::now();
         ages.add(client, &mut all)?;
-        let owners = Owners::ask(client, all.iter().filter_map(|of| value(of, "topic")))?;
+        let owners = Owners::ask(client, all.iter().filter_map(|of| of.value("topic")))?;
         Ok(Sample { taken, all, owners })
     }
 
@@ -115,19 +115,19 @@ impl Snapshot {
     /// Without an earlier sample, what is counted per second is unknown.
     pub(super) fn new(address: String, sample: &Sample, earlier: Option<&Sample>) -> Snapshot {
         let seconds = earlier.map_or(0.0, |earlier| (sample.taken - earlier.taken).as_secs_f64()).max(1e-3);
-        let one = |scope, name| sample.of_scope(scope).find_map(|of| number(of, name)).unwrap_or(0);
-        let text = |of: &Measured, name: &str| value(of, name).unwrap_or_default().to_owned();
-        let topic_of = |of: &Measured| sample.owners.topic_of(value(of, "topic").unwrap_or_default()).to_owned();
-        let count = |of: &Measured, name: &str| number(of, name).unwrap_or(0);
+        let one = |scope, name| sample.of_scope(scope).find_map(|of| of.number(name)).unwrap_or(0);
+        let text = |of: &Measured, name: &str| of.value(name).unwrap_or_default().to_owned();
+        let topic_of = |of: &Measured| sample.owners.topic_of(of.value("topic").unwrap_or_default()).to_owned();
+        let count = |of: &Measured, name: &str| of.number(name).unwrap_or(0);
         let oldest = |of: &Measured| {
-            let seconds = value(of, ages::NAME)?.parse().ok()?;
+            let seconds = of.value(ages::NAME)?.parse().ok()?;
             Duration::try_from_secs_f64(seconds).ok().filter(|age| !age.is_zero())
         };
         // A topic that was deleted and created again counts from 0.
         let per_second = |topic: &Measured| {
-            let name = value(topic, "topic");
-            let before = earlier?.of_scope("topic").find(|of| value(of, "topic") == name)?;
-            let published = |of| number(of, "published_messages_total");
+            let name = topic.value("topic");
+            let before = earlier?.of_scope("topic").find(|of| of.value("topic") == name)?;
+            let published = |of: &Measured| of.number("published_messages_total");
             Some(published(topic)?.checked_sub(published(before)?)? as f64 / seconds)
         };
         let topic = |of: &Measured| Topic {
@@ -173,7 +173,7 @@ impl Snapshot {
                 complete: sample.of_scope("copy").filter(|of| count(of, "complete") > 0).count(),
                 behind_seconds: sample
                     .of_scope("copy")
-                    .filter_map(|of| value(of, "behind_seconds")?.parse().ok())
+                    .filter_map(|of| of.value("behind_seconds")?.parse().ok())
                     .fold(0.0, f64::max),
             },
             transactions: Transactions::of(sample),
@@ -194,12 +194,12 @@ impl Snapshot {
 
 impl Transactions {
     fn of(sample: &Sample) -> Option<Transactions> {
-        let broker = sample.of_scope("broker").find(|of| number(of, "kafka_transactional_ids") > Some(0))?;
+        let broker = sample.of_scope("broker").find(|of| of.number("kafka_transactional_ids") > Some(0))?;
         let oldest = sample.of_scope("oldest_kafka_transaction").next()?;
         Some(Transactions {
-            open: number(broker, "kafka_transactions_open")?,
-            oldest_age: Duration::try_from_secs_f64(value(oldest, "age_seconds")?.parse().ok()?).ok(),
-            oldest_id: value(oldest, "id").unwrap_or_default().to_owned(),
+            open: broker.number("kafka_transactions_open")?,
+            oldest_age: Duration::try_from_secs_f64(oldest.value("age_seconds")?.parse().ok()?).ok(),
+            oldest_id: oldest.value("id").unwrap_or_default().to_owned(),
         })
     }
 }
@@ -242,7 +242,7 @@ impl Forces {
     /// `None` if the broker was restarted between the two samples.
     fn between(earlier: &Sample, later: &Sample, seconds: f64) -> Option<Forces> {
         let histogram = |sample: &Sample| {
-            let text = sample.of_scope("broker").find_map(|of| value(of, "force_seconds"))?;
+            let text = sample.of_scope("broker").find_map(|of| of.value("force_seconds"))?;
             let parts = text.split(',').map(|part| {
                 let (bound, count) = part.split_once(':')?;
                 Some((bound.to_owned(), count.parse::<f64>().ok()?))
@@ -270,8 +270,7 @@ mod tests {
     fn sample(taken: Instant, lines: &[&str]) -> Sample {
         let measured = |line: &&str| {
             let (scope, fields) = line.split_once(' ').unwrap();
-            let field = |word: &str| word.split_once('=').map(|(name, value)| (name.into(), value.into())).unwrap();
-            Measured { scope: scope.into(), fields: fields.split(' ').map(field).collect() }
+            Measured::new(scope, fields.split(' ').map(|word| word.split_once('=').unwrap()))
         };
         Sample { taken, all: lines.iter().map(measured).collect(), owners: Owners::default() }
     }

@@ -285,9 +285,10 @@ fn refusal_of_one(index: usize, error: &Error) -> HttpError {
         return refused;
     }
     let field = format!("messages[{index}]");
-    let why = refused.message.replace("nothing was stored", "this message was not stored");
-    let message =
-        format!("{field}: {why}; others of the list may be stored, and their ids keep them from being stored twice");
+    let message = format!(
+        "others of the list may be stored, and their ids keep them from being stored twice; of {field} alone: {}",
+        refused.message
+    );
     HttpError { field: Some(field), message, ..refused }
 }
 

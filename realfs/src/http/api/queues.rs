@@ -7,7 +7,6 @@ use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::HttpError;
 use crate::http::body::Object;
 use crate::json::present;
-use crate::queue_settings::with_defaults;
 use crate::text::borrowed;
 use hyper::StatusCode;
 use plimsoll_client::{Cause, Error, SeekTo};
@@ -134,13 +133,7 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, HttpError> 
     let created = client.create_queue(call.topic(), call.group(), from, &borrowed(&pairs)).await;
     let existed = match created {
         Err(error) if error.known_cause() == Some(Cause::OtherSettings) => {
-            let all = with_defaults(client.configure(call.topic(), call.group(), &[]).await?);
-            let differs = |(name, held): &&(String, String)| {
-                pairs.iter().any(|(own, value)| own == name && value != held && (value != "off" || held != "0"))
-            };
-            let other = Vec::from_iter(all.iter().filter(differs).map(|(name, value)| format!("{name}={value}")));
-            let (queue, other) = (call.group(), other.join(" "));
-            let message = format!("work queue {queue} is there already, with {other}; PATCH changes it");
+            let message = format!("{}; PATCH changes it", HttpError::of(&error).message);
             return Err(HttpError::new(StatusCode::CONFLICT, &message));
         }
         created => !created.map_err(http_error)?,
