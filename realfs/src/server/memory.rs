@@ -23,6 +23,20 @@ pub(crate) fn configure_allocator() {
     }
 }
 
+/// Lets threads share glibc's heaps if the budget is small. What is free in one heap is of no use to another, so each
+/// adds its own peak to the process (P13).
+pub(super) fn limit_heaps(budget: u64) {
+    const BUDGET_OF_HEAP: u64 = 256 << 20;
+    const HEAPS_MAX: u64 = 64;
+    #[cfg_attr(not(target_env = "gnu"), expect(unused_variables, reason = "other allocators have no such setting"))]
+    let heaps = (budget / BUDGET_OF_HEAP).clamp(1, HEAPS_MAX);
+    #[cfg(target_env = "gnu")]
+    // SAFETY: the call has no preconditions, and only sets a parameter of the allocator (mallopt(3)).
+    unsafe {
+        libc::mallopt(libc::M_ARENA_MAX, heaps as i32);
+    }
+}
+
 /// Returns free memory to the system. glibc would keep most of what a start or a burst has freed.
 pub(crate) fn release_free() {
     #[cfg(target_env = "gnu")]
