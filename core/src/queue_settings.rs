@@ -42,9 +42,27 @@ setting_table! {
     Rate: "rate", "rate", Unit::Or("off", &Unit::Count), 1_000_000, 0;
     /// The time for which the rate counts
     RatePeriodMs: "rate-period-ms", "rate-period", Unit::Milliseconds, 86_400_000, 1000;
+    /// With yes, the keys of the jobs take turns
+    Fair: "fair", "fair", Unit::Words(&["no", "yes"]), 1, 0;
+    /// How many jobs of one key may run at the same time. It makes the queue fair
+    KeyConcurrency: "key-concurrency", "key-concurrency", Unit::Or("off", &Unit::Count), 1_000_000, 0;
+    /// How many jobs of one key may begin in a second, or in the key-rate-period. It makes the queue fair
+    KeyRate: "key-rate", "key-rate", Unit::Or("off", &Unit::Count), 1_000_000, 0;
+    /// The time for which the key-rate counts
+    KeyRatePeriodMs: "key-rate-period-ms", "key-rate-period", Unit::Milliseconds, 86_400_000, 1000;
+    /// A job waits until its key has been quiet for so long, and a later job of the key replaces it
+    DebounceMs: "debounce-ms", "debounce", Unit::Optional("off", &Unit::Milliseconds), MS_MAX, 0;
+    /// Longest wait of a key that is never quiet
+    DebounceMaxMs: "debounce-max-ms", "debounce-max", TIME, MS_MAX, 0;
     /// Only for the tests of this crate
     #[cfg(test)]
     Test: "test-ms", "test", TIME, MS_MAX, 7;
+}
+
+/// Whether the journal of a queue with these settings needs the feature `jobs-by-key` from its first job on.
+pub(crate) fn needs_key_notes(settings: &QueueSettings) -> bool {
+    let turns = [QueueSetting::Fair, QueueSetting::KeyConcurrency, QueueSetting::KeyRate];
+    settings.get(QueueSetting::DebounceMs).is_some() || turns.iter().any(|it| settings.get_or_default(*it) > 0)
 }
 
 /// A lease that is set now holds for Redis's consumers too. They don't extend leases, so neither the default nor a

@@ -100,6 +100,16 @@ impl<K: SettingKey> SettingRow<K> {
         K::ROWS.iter().find(|row| row.name.bytes().eq(with_dashes()))
     }
 
+    /// Whether this text of a request takes the setting back.
+    pub fn is_unset_by(&self, text: &str) -> bool {
+        text == "default" || matches!(self.unit, Unit::Optional(word, _) if word == text)
+    }
+
+    /// The value of a setting that nobody has set, as a request has it.
+    pub fn show_default(&self) -> String {
+        if let Unit::Optional(word, _) = self.unit { word.into() } else { self.show(self.default) }
+    }
+
     /// Reads a value as requests and files have it.
     ///
     /// # Errors
@@ -236,7 +246,8 @@ impl<K: SettingKey, const N: usize> SettingChange<K, N> {
         settings
     }
 
-    fn iter(&self) -> impl Iterator<Item = (&'static SettingRow<K>, Option<u64>)> {
+    /// Each setting that it names, with `None` if it unsets it.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&'static SettingRow<K>, Option<u64>)> {
         K::ROWS.iter().zip(&self.edits).filter_map(|(row, edit)| Some((row, (*edit)?)))
     }
 }
@@ -268,6 +279,8 @@ pub enum Unit {
     Words(&'static [&'static str]),
     /// This word for 0, every other number in its unit: `off` or `64MiB`.
     Or(&'static str, &'static Unit),
+    /// This word if it is not set, and every number in its unit, also 0: `off` or `0s`.
+    Optional(&'static str, &'static Unit),
 }
 
 impl Unit {
@@ -282,7 +295,7 @@ impl Unit {
             }
             Unit::Words(words) => return String::from(words[value as usize]),
             Unit::Or(word, _) if value == 0 => return String::from(word),
-            Unit::Or(_, unit) => return unit.show(value),
+            Unit::Or(_, unit) | Unit::Optional(_, unit) => return unit.show(value),
         };
         match sizes.iter().find(|(size, _)| value.is_multiple_of(*size) && (value > 0 || *size == 1)) {
             Some((size, name)) => format!("{}{name}", value / size),
@@ -297,7 +310,7 @@ impl Unit {
     pub fn check(self, range: &RangeInclusive<u64>, value: u64) -> Result<(), String> {
         match self {
             _ if range.contains(&value) => Ok(()),
-            Unit::Or(_, unit) => unit.check(range, value),
+            Unit::Or(_, unit) | Unit::Optional(_, unit) => unit.check(range, value),
             _ => Err(format!("must be {} to {}", self.show(*range.start()), self.show(*range.end()))),
         }
     }

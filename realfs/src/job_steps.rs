@@ -1,6 +1,7 @@
-//! The state of a job as JSON, for the command line and the page.
+//! The state of a job and the backlog of a key as JSON, for the command line and the page.
 
-use plimsoll_client::JobStep;
+use crate::json::JsonBytes;
+use plimsoll_client::{JobStep, KeyBacklog};
 use serde_json::{Value, json};
 
 pub(crate) fn object(step: &JobStep) -> Value {
@@ -15,6 +16,7 @@ pub(crate) fn object(step: &JobStep) -> Value {
         "time_ms": step.time_ms,
         "at_ms": step.at_ms,
         "behind": step.behind.map(|position| position.to_string()),
+        "limited_by": step.limited_by,
         "deliveries": step.deliveries,
         "worker": step.worker,
         "running_ms": step.running_ms,
@@ -25,5 +27,14 @@ pub(crate) fn object(step: &JobStep) -> Value {
         "reason": step.reason,
         "settled": step.is_settled,
         "retry": step.retry.map(|position| position.to_string()),
+    })
+}
+
+pub(crate) fn backlog_object(backlog: &KeyBacklog) -> Value {
+    json!({
+        "key": backlog.key.as_deref().map(|key| JsonBytes::new(key.into())),
+        "waiting": backlog.waiting,
+        "running": backlog.running,
+        "limited_by": backlog.limited_by,
     })
 }

@@ -57,6 +57,7 @@ mod kafka_txn_log;
 mod kafka_txn_ops;
 mod kafka_txn_read;
 mod kafka_txn_wire;
+mod keys;
 mod large_plain_batches;
 mod last_replies;
 mod limits;

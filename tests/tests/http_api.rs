@@ -529,7 +529,7 @@ fn p16_each_message_of_a_list_can_have_an_id() {
         (json!({"messages": [{"id": "a", "value": 1}, {"value": 2}]}), 400, "give an id to each message"),
         (json!({"id": "all", "messages": [{"id": "a", "value": 1}]}), 400, "give an id to each message"),
         (json!({"messages": [{"id": "order-0", "value": 0}, {"id": "order-1", "value": 7}]}), 400, "messages[1]"),
-        (json!({"messages": [{"id": "large", "value": "x".repeat(1 << 20), "key": "k"}]}), 413, "messages[0]: "),
+        (json!({"messages": [{"id": "large", "value": "x".repeat(1 << 20), "key": "k"}]}), 413, "messages[0] alone: "),
     ] {
         let refusal = ask(&address, publish, &body);
         assert!(refusal.0 == status && refusal.1.to_string().contains(text), "{body}: {refusal:?}");

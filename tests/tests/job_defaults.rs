@@ -243,7 +243,7 @@ fn p26_a_limit_is_shown_and_a_worker_with_wait_outlasts_it() {
     assert!(says("queue alter q @t --rate 1/h --rate-period 1m").contains("leave out --rate-period"));
     assert!(says("queue alter q @t --rate 1/often").contains("its period must be a time"));
     says("queue alter q @t --rate 1/h");
-    assert!(says("queue settings q @t").contains("rate-period     1h"));
+    assert!(says("queue settings q @t").contains("rate-period      1h"));
     says("pub @t a b c d");
     assert!(says("queue work q @t --exec true --count 1").starts_with("1 confirmed"));
     let list = says("queue list @t");

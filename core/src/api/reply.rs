@@ -6,10 +6,10 @@
 use crate::acl::UserRegistry;
 use crate::api::{
     AppendResult, Cluster, ConsumerStatus, DoneJob, FoundOffset, GroupCommits, GroupReport, GroupStatus, GroupView,
-    HeartbeatResult, Hello, JobInQueue, JobStep, Level, LogContents, LogDescription, Messages, PartitionList,
-    PartitionName, PendingStatus, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueScope, QueueStatus,
-    ScheduleView, ScrubStatus, SearchResult, SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus,
-    TransactionPage, TransactionView, WaitingState,
+    HeartbeatResult, Hello, JobInQueue, JobStep, KeyBacklog, KeyWait, Level, LogContents, LogDescription, Messages,
+    PartitionList, PartitionName, PendingStatus, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueScope,
+    QueueStatus, ScheduleView, ScrubStatus, SearchResult, SessionView, SettingValue, Slice, SyncResult, TopicConfigs,
+    TopicStatus, TransactionPage, TransactionView, WaitingState,
 };
 use crate::effect::FileRange;
 use crate::error::RequestError;
@@ -206,6 +206,8 @@ pub(crate) enum Reply {
     },
     /// A line `JOB …` for each.
     JobSteps(Vec<JobStep>),
+    /// `KEY …` lines.
+    KeyBacklogs(Vec<KeyBacklog>),
     /// `DONE …` lines.
     DoneJobs(Vec<DoneJob>),
     /// `ID …` lines: offsets, each with the text of its id.
@@ -244,6 +246,7 @@ pub(crate) enum Reply {
     QueueScope(Box<QueueScope>),
     DeliversAlone(bool),
     Outranks(Option<bool>),
+    KeyWait(KeyWait),
     JobInQueues(Vec<JobInQueue>),
     Offsets(core::ops::Range<u64>),
 

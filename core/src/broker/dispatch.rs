@@ -86,6 +86,8 @@ impl Broker {
                 partitions.queue_deleted(cx, partition);
                 self.coordinator.queues_changed();
             }
+            // The queue asks again if this fails.
+            Notice::WantsFeatures(features) => _ = maintenance.enable_features(cx, features),
             Notice::SpaceFreed => {
                 catalogue.space_freed();
                 cx.notify(Notice::Wake(WakeCondition::Capacity));

@@ -461,7 +461,7 @@ struct OfQueue {
     held_back: u64,
 }
 
-static QUEUE: [MetricRow<OfQueue>; 23] = [
+static QUEUE: [MetricRow<OfQueue>; 25] = [
     row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.status.confirmed)),
     row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.status.next)),
     row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.status.ready)),
@@ -506,10 +506,15 @@ static QUEUE: [MetricRow<OfQueue>; 23] = [
     row("stuck_workers", Gauge, "Workers whose slots are all held by such runs", |of| {
         number(of.status.details.stuck_workers)
     }),
-    row("limited", Gauge, "Ready jobs wait for a limit of the queue. 0: none. 1: concurrency. 2: rate", |of| {
-        number(of.status.details.limited_by.map_or(0, |limit| limit as u8))
+    row("keys", Gauge, "Keys that have due jobs, in a queue that goes by keys", |of| number(of.status.details.keys)),
+    row("replaced_messages_total", Counter, "Jobs that later ones of their keys have replaced since the start", |of| {
+        number(of.status.details.replaced)
     }),
+    row("limited", Gauge, LIMITED_HELP, |of| number(of.status.details.limited_by.map_or(0, |limit| limit as u8))),
 ];
+
+const LIMITED_HELP: &str = "All ready jobs wait for a limit. 0: none. 1: concurrency. 2: rate. 3: key-concurrency. \
+                            4: key-rate. 5: a paused key";
 
 /// Collects the values, up to the limit.
 #[derive(Default)]

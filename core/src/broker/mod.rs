@@ -601,7 +601,7 @@ mod tests {
         rig.handle(Event::Stop);
         let mut rig = Rig::start(Config::default(), rig.files);
         assert!(rig.ask("CONFIGURE jobs\n").ends_with(" test-ms=5\n"));
-        assert!(rig.ask("CONFIGURE jobs test-ms=default\n").ends_with(" test-ms=7\n"));
+        assert!(rig.ask("CONFIGURE jobs test-ms=default\n").ends_with(" expire-ms=0\n"), "a default is not listed");
     }
 
     #[test]

@@ -15,6 +15,7 @@ use crate::context::Context;
 use crate::context::limits::Limit;
 use crate::effect::{ConnectionId, FieldValue};
 use crate::error::{Code, ErrorKind, KafkaError, RequestError};
+use crate::format::features::FrameFeatures;
 use crate::format::producers::is_of_text;
 use crate::format::schedule::ScheduleKey;
 use crate::format::{layout, names};
@@ -23,6 +24,7 @@ use crate::operation::{
     BlockReason, Caller, Consumer, HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition,
 };
 use crate::partition::{Publisher, no_topic, several};
+use crate::queue_settings::{QueueSettings, needs_key_notes};
 use crate::session::audit_request;
 use crate::settings::{Change, Setting, Settings};
 use crate::topic::Topic;
@@ -105,6 +107,9 @@ impl Broker {
 
     fn route(&mut self, op: &Operation, request: &Request) -> HandlerResult {
         check_limits(&self.cx, request)?;
+        if sets_key_rules(request) && !self.cx.io.enabled_features().contains(FrameFeatures::JOBS_BY_KEY) {
+            return self.maintenance.enable_features(&mut self.cx, FrameFeatures::JOBS_BY_KEY);
+        }
         let Broker { cx, sessions, partitions, catalogue, coordinator, .. } = self;
         match request {
             Request::As { .. } => unreachable!("`run` has a shorter way for it"),
@@ -583,4 +588,19 @@ fn initial_settings(cx: &Context, op: &Operation) -> Settings {
         settings.set(Setting::Partitions, Some(1));
     }
     settings
+}
+
+/// Whether a request gives a work queue settings with which its journal needs the feature `jobs-by-key`.
+#[inline]
+fn sets_key_rules(request: &Request) -> bool {
+    match request {
+        Request::Queue { command: QueueCommand::Open { settings: Some(settings), .. }, .. } => {
+            needs_key_notes(settings)
+        }
+        Request::Queue { command: QueueCommand::Configure { change }, .. } => {
+            needs_key_notes(&change.apply(QueueSettings::NONE))
+        }
+        Request::Topic { command: TopicCommand::CreateQueue { queue }, .. } => needs_key_notes(&queue.settings),
+        _ => false,
+    }
 }

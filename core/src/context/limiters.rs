@@ -3,6 +3,7 @@
 //! Nothing is stored. A start counts the leases that it finds, and has no token, as if the last process had just spent
 //! all of them.
 
+use super::key_limiter::KeyLimiter;
 use crate::format::frame::LogId;
 use crate::io::LogKey;
 use crate::ordered::{OrderedMap, OrderedSet};
@@ -43,8 +44,8 @@ pub(crate) struct Load {
 pub(crate) struct Limiter {
     /// The sum of what its partitions have reported.
     pub(crate) load: Load,
-    /// The bucket has the tokens that have accrued since then. `None`: it is full.
-    empty_at: Option<Instant>,
+    pub(crate) bucket: TokenBucket,
+    pub(crate) keys: Rc<RefCell<KeyLimiter>>,
     /// How many replies with jobs there were.
     pub(crate) turns: u64,
     pub(crate) partitions: OrderedSet<LogKey>,
@@ -52,7 +53,14 @@ pub(crate) struct Limiter {
     pub(crate) waiting: OrderedSet<(u64, LogKey)>,
 }
 
-impl Limiter {
+/// The tokens of a [`Rate`].
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct TokenBucket {
+    /// It has the tokens that have accrued since then. `None`: it is full.
+    empty_at: Option<Instant>,
+}
+
+impl TokenBucket {
     pub(crate) fn tokens(&self, rate: Rate, now: Instant) -> u64 {
         self.empty_at.map_or(rate.capacity, |at| (now.ns_since(at) / rate.interval_ns).min(rate.capacity))
     }
@@ -69,7 +77,11 @@ impl Limiter {
         self.empty_at.map(|at| at.after_ns(rate.interval_ns)).filter(|at| *at > now)
     }
 
-    pub(crate) fn empty_bucket(&mut self, now: Instant) {
+    pub(crate) fn full_at(&self, rate: Rate) -> Instant {
+        self.empty_at.map_or(Instant::ZERO, |at| at.after_ns(rate.capacity * rate.interval_ns))
+    }
+
+    pub(crate) fn empty(&mut self, now: Instant) {
         self.empty_at = Some(now);
     }
 }
@@ -108,7 +120,7 @@ mod tests {
     #[test]
     fn p26_no_period_has_more_deliveries_than_the_rate_and_late_timers_cost_little() {
         for (count, least) in [(1, 9), (5, 49), (49, 460), (50, 490), (1000, 9800), (100_000, 980_000)] {
-            let (rate, mut limiter, mut times) = (Rate::new(count, 1000), Limiter::default(), Vec::new());
+            let (rate, mut limiter, mut times) = (Rate::new(count, 1000), TokenBucket::default(), Vec::new());
             // A worker looks once in a millisecond, for ten seconds.
             for now in (5000..15_000).map(|ms| Instant::ZERO.after_ms(ms)) {
                 let tokens = limiter.tokens(rate, now);

@@ -4,6 +4,7 @@
 //! Architecture invariant: nothing here knows a session, a partition, the storage or the broker.
 
 pub(crate) mod former_partner;
+pub(crate) mod key_limiter;
 pub(crate) mod leader_lease;
 pub(crate) mod limiters;
 pub(crate) mod limits;

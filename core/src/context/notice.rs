@@ -4,6 +4,7 @@
 use crate::api::{OperationId, Publish, Request};
 use crate::effect::{CopyId, FileId, IoError};
 use crate::error::RequestError;
+use crate::format::features::FrameFeatures;
 use crate::io::{LogKey, PartitionId, TaskId};
 use crate::operation::{Operation, ReplyAt, Wait, WakeCondition};
 use crate::units::Offset;
@@ -51,6 +52,8 @@ pub(crate) enum Notice {
     Confirmed(PartitionId),
     /// A work queue gives up on a message.
     DeadLetter(Box<DeadLetter>),
+    /// A work queue could use these features of the format.
+    WantsFeatures(FrameFeatures),
     /// A reader has met damage.
     Damaged,
     /// These files are to be closed. Replies may still refer to them.

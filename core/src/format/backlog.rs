@@ -1,6 +1,7 @@
-//! The index of the messages that a work queue has looked at and not delivered: scheduled ones, and those that are ordered by key.
-//! A million of them take about 30 MiB. `queue_state.rs` stores the index, and `partition/queue/backlog.rs` decides with it.
+//! The index of the messages that a work queue has looked at and not delivered: scheduled ones, and those whose keys matter.
+//! A million of them take about 30 MiB. `queue_state.rs` stores the index, and `partition/queue/backlog/` decides with it.
 
+use super::key_notes::KeyNotes;
 use super::message::Message;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -15,20 +16,20 @@ pub struct BacklogEntry {
     /// Above 0: it is scheduled for this time, in milliseconds since 1970. Below 0: it was scheduled for the negative of that, and
     /// has become due. 0: it was never scheduled. Or [`BacklogEntry::TAKEN`].
     pub due_ms: i64,
-    /// The hash of its key. 0: it is not ordered.
+    /// The hash of its key. 0: it has none, or the queue goes by no keys.
     pub key: u64,
 }
 
 impl BacklogEntry {
-    /// The message is pending, and holds back its key.
+    /// The message is pending, and counts for its key.
     pub const TAKEN: i64 = i64::MIN;
     /// It is due, whatever its headers say. When it becomes pending, its time to be delivered says so instead:
     /// [`BacklogEntry::PROMOTED_AT_MS`].
     pub(crate) const PROMOTED: i64 = -BacklogEntry::PROMOTED_AT_MS;
     pub(crate) const PROMOTED_AT_MS: i64 = 1;
 
-    pub(crate) fn of(offset: u64, message: &Message<'_>, is_ordered: bool) -> BacklogEntry {
-        let key = message.key.filter(|_| is_ordered).map_or(0, |key| SipHasher24::new().hash(key).max(1));
+    pub(crate) fn of(offset: u64, message: &Message<'_>, with_key: bool) -> BacklogEntry {
+        let key = message.key.filter(|_| with_key).map_or(0, |key| SipHasher24::new().hash(key).max(1));
         BacklogEntry { offset, due_ms: message.due_ms().unwrap_or(0), key }
     }
 
@@ -55,6 +56,7 @@ pub(crate) struct BacklogIndex {
     times: BTreeSet<(i64, u64)>,
     len: u64,
     scheduled: u64,
+    notes: KeyNotes,
 }
 
 #[derive(Clone, Debug)]
@@ -68,6 +70,7 @@ fn earliest_ms(entries: &[BacklogEntry]) -> Option<i64> {
 }
 
 impl BacklogIndex {
+    /// How many entries it has. Parked messages have none.
     pub(crate) fn len(&self) -> u64 {
         self.len
     }
@@ -77,12 +80,37 @@ impl BacklogIndex {
     }
 
     pub(crate) fn memory(&self) -> u64 {
-        self.len * ENTRY_BYTES + self.blocks.len() as u64 * BLOCK_BYTES
+        self.len * ENTRY_BYTES + self.blocks.len() as u64 * BLOCK_BYTES + self.notes.memory()
     }
 
     #[inline]
+    pub(crate) fn notes(&self) -> &KeyNotes {
+        &self.notes
+    }
+
+    pub(crate) fn notes_mut(&mut self) -> &mut KeyNotes {
+        &mut self.notes
+    }
+
+    /// The first message, parked or not.
+    #[inline]
     pub(crate) fn first(&self) -> Option<u64> {
-        self.blocks.first_key_value().map(|(_, block)| block.entries[0].offset)
+        let first = self.blocks.first_key_value().map(|(_, block)| block.entries[0].offset);
+        first.into_iter().chain(self.notes.parked.first()).min()
+    }
+
+    /// Whether it has one of these messages, parked or not.
+    pub(crate) fn has_any(&self, offsets: Range<u64>) -> bool {
+        let entry = self.first_from(offsets.start).map(|entry| entry.offset);
+        entry.into_iter().chain(self.notes.parked.from(offsets.start).next()).any(|offset| offset < offsets.end)
+    }
+
+    /// The first entry from this offset on.
+    pub(crate) fn first_from(&self, offset: u64) -> Option<BacklogEntry> {
+        let in_block = self.blocks.range(..=offset).next_back().and_then(|(_, BacklogBlock { entries, .. })| {
+            entries.get(entries.partition_point(|entry| entry.offset < offset))
+        });
+        in_block.or_else(|| self.blocks.range(offset.checked_add(1)?..).next()?.1.entries.first()).copied()
     }
 
     /// The entries from this offset on.
@@ -111,6 +139,7 @@ impl BacklogIndex {
 
     /// Adds an entry, or replaces the one with its offset.
     pub(crate) fn insert(&mut self, entry: BacklogEntry) {
+        self.notes.parked.remove(entry.offset);
         (self.len, self.scheduled) = (self.len + 1, self.scheduled + u64::from(entry.is_scheduled()));
         let Some((&begin, block)) = self.blocks.range_mut(..=entry.offset).next_back() else {
             return self.add_block(Vec::from([entry]));
@@ -139,8 +168,14 @@ impl BacklogIndex {
         retime(&mut self.times, begin, block, earliest);
     }
 
+    /// Forgets a message, and returns its entry if it had one.
     #[inline]
     pub(crate) fn remove(&mut self, offset: u64) -> Option<BacklogEntry> {
+        if !self.notes.is_empty() {
+            self.notes.parked.remove(offset);
+            self.notes.pausing.remove(offset);
+            self.notes.waiting_since.remove(&offset);
+        }
         let (&begin, block) = self.blocks.range_mut(..=offset).next_back()?;
         let entry = block.entries.remove(block.entries.binary_search_by_key(&offset, |entry| entry.offset).ok()?);
         (self.len, self.scheduled) = (self.len - 1, self.scheduled - u64::from(entry.is_scheduled()));
@@ -164,14 +199,30 @@ impl BacklogIndex {
         for offset in entries.map(|entry| entry.offset).collect::<Vec<_>>() {
             self.remove(offset);
         }
+        self.notes.parked.remove_all(offsets);
     }
 
-    /// The message becomes pending. Only one with a key keeps its entry.
-    pub(crate) fn take(&mut self, offset: u64) {
-        match self.get(offset) {
-            Some(entry) if entry.key != 0 => self.insert(BacklogEntry { due_ms: BacklogEntry::TAKEN, ..entry }),
-            _ => drop(self.remove(offset)),
+    /// Forgets all messages. It still knows which of those below `next` were replaced.
+    pub(crate) fn clear(&mut self, next: u64) {
+        let replaced = self.notes.replaced.within(0..next);
+        *self = BacklogIndex { notes: KeyNotes { replaced, ..KeyNotes::default() }, ..BacklogIndex::default() };
+    }
+
+    /// The message becomes pending. Only one with a key keeps an entry. Returns the entry that it had.
+    pub(crate) fn take(&mut self, offset: u64) -> Option<BacklogEntry> {
+        let block = self.blocks.range_mut(..=offset).next_back().map(|(_, block)| &mut block.entries);
+        let found = block.and_then(|entries| {
+            let at = entries.binary_search_by_key(&offset, |entry| entry.offset).ok()?;
+            Some(&mut entries[at])
+        });
+        let Some(entry) = found.filter(|entry| entry.key != 0) else { return self.remove(offset) };
+        let (before, taken) = (*entry, BacklogEntry { due_ms: BacklogEntry::TAKEN, ..*entry });
+        match before.is_scheduled() {
+            true => self.insert(taken),
+            false => *entry = taken,
         }
+        self.notes.waiting_since.remove(&offset);
+        Some(before)
     }
 
     fn add_block(&mut self, mut entries: Vec<BacklogEntry>) {
@@ -217,6 +268,7 @@ mod tests {
                 prop_assert_eq!(index.earliest(), scheduled.min_by_key(|entry| entry.due_ms));
             }
             prop_assert!(index.from(333).eq(map.range(333..).map(|(_, entry)| *entry)));
+            prop_assert_eq!(index.first_from(333), map.range(333..).next().map(|(_, entry)| *entry));
             prop_assert_eq!((index.len(), index.first()), (map.len() as u64, map.keys().next().copied()));
             prop_assert_eq!(index.due(20), map.values().filter(|entry| (1..=20).contains(&entry.due_ms)).count() as u64);
             prop_assert_eq!(index.due(i64::MAX), index.scheduled());

@@ -5,14 +5,15 @@
 //! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets`, `promoted-jobs`, `kafka-access` and `schedules`
 //! have no frames of their own, and are listed in the same way.
 
-use super::frame::{Frame, Kind};
+use super::frame::{Frame, Kind, PREFIX_BYTES};
 use super::producers::is_of_text;
+use super::queue_state::NOTES_BY_KEY;
 
 /// A set of these features.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u16);
 
-const NAMES: [(FrameFeatures, &str); 9] = [
+const NAMES: [(FrameFeatures, &str); 10] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
@@ -22,6 +23,7 @@ const NAMES: [(FrameFeatures, &str); 9] = [
     (FrameFeatures::ID_TEXTS, "id-texts"),
     (FrameFeatures::SCHEDULES, "schedules"),
     (FrameFeatures::ID_FINGERPRINTS, "id-fingerprints"),
+    (FrameFeatures::JOBS_BY_KEY, "jobs-by-key"),
 ];
 
 impl FrameFeatures {
@@ -45,10 +47,15 @@ impl FrameFeatures {
     /// Publishes with a fingerprint, in a frame or in the file `producers`. Most keep the text of their id, so this
     /// includes that feature.
     pub(crate) const ID_FINGERPRINTS: FrameFeatures = FrameFeatures(256 | FrameFeatures::ID_TEXTS.0);
+    /// Journals that tell of parked or replaced jobs, or of paused keys.
+    pub(crate) const JOBS_BY_KEY: FrameFeatures = FrameFeatures(512);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {
         let of_kind = match frame.kind {
+            Kind::QueueOperation if frame.payload.get(PREFIX_BYTES) == Some(&NOTES_BY_KEY) => {
+                FrameFeatures::JOBS_BY_KEY
+            }
             Kind::Message
             | Kind::LostRun
             | Kind::RemovedRun

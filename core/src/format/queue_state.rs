@@ -5,6 +5,7 @@
 use super::backlog::{BacklogEntry, BacklogIndex};
 use super::cancellations::{self, Cancellations};
 use super::journal::{self, JournalState, OffsetRun};
+use super::key_notes::KeyNotes;
 use crate::ordered::OrderedMap;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -13,6 +14,8 @@ use core::ops::Range;
 const CONTINUED: u8 = 6;
 const NOTES: u8 = 7;
 const TAKE: u8 = 8;
+/// As [`NOTES`], after [`KeyNotes`].
+pub(super) const NOTES_BY_KEY: u8 = 9;
 
 /// The most bytes of the text that says why a delivery has failed.
 pub(crate) const ERROR_BYTES_MAX: usize = 1024;
@@ -38,6 +41,8 @@ pub enum Extension<'a> {
         entries: Vec<BacklogEntry>,
         /// Why the last delivery of these pending messages has failed.
         errors: Vec<(u64, &'a str)>,
+        /// What there is to know because of keys.
+        by_key: KeyNotes,
     },
     /// These messages of the backlog have become pending.
     Take(Vec<OffsetRun>),
@@ -67,7 +72,8 @@ impl<'a> Extension<'a> {
                 let ranges = pairs.iter().map(|[(first, _), (end, _)]| *first..*end).collect();
                 Some(Extension::Cancellations { ranges, forgotten_below })
             }
-            NOTES => {
+            NOTES | NOTES_BY_KEY => {
+                let by_key = if *kind == NOTES { KeyNotes::default() } else { KeyNotes::parse(&mut rest)? };
                 let (page, mut entries, mut errors) = (number(&mut rest)?..number(&mut rest)?, Vec::new(), Vec::new());
                 for _ in 0..u32::from_be_bytes(journal::take(&mut rest)?) {
                     let (offset, due_ms, key) = (number(&mut rest)?, number(&mut rest)? as i64, number(&mut rest)?);
@@ -79,7 +85,7 @@ impl<'a> Extension<'a> {
                     errors.push((offset, str::from_utf8(text).ok()?));
                     rest = behind;
                 }
-                Some(Extension::Notes { page, entries, errors })
+                Some(Extension::Notes { page, entries, errors, by_key })
             }
             _ => None,
         }
@@ -95,9 +101,14 @@ impl<'a> Extension<'a> {
                 runs.extend(ranges.iter().flat_map(|range| [(range.start, 0), (range.end, 0)]));
                 journal::encode_runs(TAKE, &runs)
             }
-            Extension::Notes { page, entries, errors } => {
+            Extension::Notes { page, entries, errors, by_key } => {
                 let mut out = Vec::with_capacity(21 + entries.len() * ENTRY_BYTES as usize);
-                out.push(NOTES);
+                if by_key.is_empty() {
+                    out.push(NOTES);
+                } else {
+                    out.push(NOTES_BY_KEY);
+                    by_key.encode(&mut out);
+                }
                 out.extend([page.start, page.end].map(u64::to_be_bytes).as_flattened());
                 out.extend((entries.len() as u32).to_be_bytes());
                 for BacklogEntry { offset, due_ms, key } in entries {
@@ -134,11 +145,12 @@ pub(crate) fn encode_page(
 ) -> (Vec<u8>, Option<u64>) {
     let entries_end = backlog.from(from).nth(entries_max as usize).map(|entry| entry.offset);
     let errors_end = errors.range(from..).nth(entries_max.div_ceil(64) as usize).map(|(offset, _)| *offset);
-    let next = entries_end.into_iter().chain(errors_end).min();
+    let next = entries_end.into_iter().chain(errors_end).chain(backlog.notes().page_end(from, entries_max)).min();
     let page = from..next.unwrap_or(u64::MAX);
     let entries = backlog.from(from).take_while(|entry| entry.offset < page.end).collect();
     let errors = errors.range(page.clone()).map(|(offset, text)| (*offset, text.as_str())).collect();
-    (Extension::Notes { page, entries, errors }.encode(), next)
+    let by_key = backlog.notes().within(page.clone());
+    (Extension::Notes { page, entries, errors, by_key }.encode(), next)
 }
 
 pub(crate) fn encode_cancellations(all: &Cancellations) -> Vec<u8> {
@@ -172,7 +184,7 @@ impl QueueState {
 
     /// Whether none of these messages can be delivered any more.
     pub(crate) fn has_finished(&self, jobs: Range<u64>) -> bool {
-        let is_in_backlog = self.backlog.from(jobs.start).next().is_some_and(|entry| entry.offset < jobs.end);
+        let is_in_backlog = self.backlog.has_any(jobs.clone());
         jobs.end <= self.replayed.next && !is_in_backlog && self.replayed.pending.range(jobs).next().is_none()
     }
 
@@ -198,16 +210,20 @@ impl QueueState {
                 // A full disk can have cost the records of these changes.
                 let pending = &self.replayed.pending;
                 before.keys().filter(|at| !pending.contains_key(at)).for_each(|at| _ = self.backlog.remove(*at));
-                pending.keys().for_each(|offset| self.backlog.take(*offset));
+                pending.keys().for_each(|offset| _ = self.backlog.take(*offset));
                 self.errors.retain(|offset, _| pending.contains_key(offset));
                 self.unrepeated = Some(first);
             }
-            Some(Extension::Notes { page, entries, errors }) => {
+            Some(Extension::Notes { page, entries, errors, by_key }) => {
                 // What a page lacks is done: its checkpoint can have replaced the record of that.
                 if !self.may_lack_records {
                     self.backlog.remove_all(page.clone());
                 }
+                if !by_key.is_empty() {
+                    self.pass(&entries, &by_key)?;
+                }
                 entries.into_iter().try_for_each(|entry| self.add_entry(entry))?;
+                self.add_notes(&by_key);
                 let errors = errors.into_iter().filter(|(offset, _)| self.replayed.pending.contains_key(offset));
                 self.errors.extend(errors.map(|(offset, text)| (offset, text.into())));
                 if self.unrepeated.is_some_and(|from| page.contains(&from)) {
@@ -243,8 +259,14 @@ impl QueueState {
                             self.backlog.remove_all(run);
                         }
                     }
-                    journal::JournalOperation::Checkpoint { pending, .. } => {
-                        (self.backlog, self.unrepeated) = (BacklogIndex::default(), None);
+                    journal::JournalOperation::Reserve(runs) => {
+                        for run in runs.iter().copied().map(journal::range) {
+                            self.backlog.notes_mut().pausing.remove_all(run);
+                        }
+                    }
+                    journal::JournalOperation::Checkpoint { next, pending, .. } => {
+                        self.backlog.clear(*next);
+                        self.unrepeated = None;
                         self.errors.retain(|offset, _| pending.binary_search_by_key(offset, |(at, _)| *at).is_ok());
                     }
                     _ => {}
@@ -253,6 +275,35 @@ impl QueueState {
             }
         }
         Some(())
+    }
+
+    /// Moves the queue past the messages that a record names. Those between them become pending.
+    fn pass(&mut self, entries: &[BacklogEntry], notes: &KeyNotes) -> Option<()> {
+        let next = self.replayed.next;
+        let mut offsets = Vec::from_iter(entries.iter().map(|entry| entry.offset).filter(|offset| *offset >= next));
+        offsets.extend(notes.parked.from(next).chain(notes.replaced.from(next)));
+        offsets.sort_unstable();
+        for offset in offsets {
+            self.replayed.reach(offset)?;
+            self.replayed.next = offset.checked_add(1)?;
+        }
+        Some(())
+    }
+
+    fn add_notes(&mut self, notes: &KeyNotes) {
+        for offset in notes.replaced.from(0) {
+            self.replayed.pending.remove(&offset);
+            self.errors.remove(&offset);
+            self.backlog.remove(offset);
+        }
+        // A journal that has lost records takes them for pending.
+        if self.may_lack_records {
+            for offset in notes.parked.from(0) {
+                self.replayed.pending.remove(&offset);
+                self.backlog.remove(offset);
+            }
+        }
+        self.backlog.notes_mut().add(notes);
     }
 
     fn add_entry(&mut self, mut entry: BacklogEntry) -> Option<()> {
@@ -275,9 +326,11 @@ impl QueueState {
             self.replayed.pending.split_off(&from);
             self.errors.split_off(&from);
             self.backlog.remove_all(from..u64::MAX);
+            self.backlog.notes_mut().replaced.remove_all(from..u64::MAX);
         }
         let mut operations = Vec::from([encode_checkpoint(&self.replayed, &self.backlog)]);
-        let mut from = (self.backlog.len() > 0 || !self.errors.is_empty()).then_some(0);
+        let has_pages = self.backlog.len() > 0 || !self.backlog.notes().is_empty() || !self.errors.is_empty();
+        let mut from = has_pages.then_some(0);
         while let Some((page, next)) = from.map(|from| encode_page(&self.backlog, &self.errors, from, PAGE_ENTRIES)) {
             operations.push(page);
             from = next;
@@ -323,7 +376,7 @@ mod tests {
     fn a_checkpoint_makes_up_for_records_that_a_full_disk_has_cost() {
         let entries = (0..3).map(|offset| BacklogEntry { offset, due_ms: 0, key: 7 + offset }).collect();
         let before = [
-            Extension::Notes { page: 0..0, entries, errors: Vec::new() }.encode(),
+            Extension::Notes { by_key: KeyNotes::default(), page: 0..0, entries, errors: Vec::new() }.encode(),
             Extension::Take(Vec::from([(0, 1)])).encode(),
         ];
         let mut state = replay(&before);

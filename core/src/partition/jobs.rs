@@ -65,6 +65,15 @@ impl Partition {
                 let queues = self.queues.by_name().map(|queue| queue.locate(cx, &self.topic, Offset(*offset)));
                 Ok(HandlerOutcome::Done(Reply::JobInQueues(queues.collect())))
             }
+            JobsCommand::FindWait { queue, key } => {
+                // The queue can have been deleted since the job was located.
+                let wait = self.queues.find(&names::folder(queue)).map(|queue| queue.wait_of_key(cx, *key));
+                Ok(HandlerOutcome::Done(Reply::KeyWait(wait.unwrap_or_default())))
+            }
+            JobsCommand::KeyBacklogs { queue, max } => {
+                let (queue, _) = self.queue(&names::folder(queue))?;
+                Ok(HandlerOutcome::Done(Reply::KeyBacklogs(queue.key_backlogs(cx, *max)?)))
+            }
             JobsCommand::FindId { id } => {
                 let offsets = self.log().known_id(*id).map(|first| first.offset..first.offset + u64::from(first.count));
                 Ok(HandlerOutcome::Done(Reply::Offsets(offsets.unwrap_or_default())))

@@ -98,10 +98,10 @@ impl Partitions {
         if count > max {
             return refused(format!("each partition of topic {name} is a priority, and there can be {max}"));
         }
-        if let Some(queue) =
-            self.of_topic(name).flat_map(|it| it.queues.by_name()).find(|queue| queue.settings().is_ordered())
-        {
-            return refused(format!("work queue {} has order=key, which priorities would break", queue.name()));
+        for queue in self.of_topic(name).flat_map(|it| it.queues.by_name()) {
+            if let Some(setting) = queue.settings().key_rules().ordering_setting() {
+                return refused(format!("work queue {} has {setting}, which priorities would break", queue.name()));
+            }
         }
         if change.get(Setting::Priorities).is_some() || partitions.is_some() {
             change.add(Setting::Priorities, Some(count));

@@ -162,9 +162,9 @@ impl Partition {
                 let (queue, topic) = self.queue(group)?;
                 queue.reject_job(cx, topic, op, Offset(offset), error.as_deref())
             }
-            QueueCommand::Release { offset, delay_ms } => {
+            QueueCommand::Release { offset, delay_ms, pauses_key } => {
                 let (queue, topic) = self.queue(group)?;
-                queue.release_job(cx, topic, op, Offset(offset), delay_ms)
+                queue.release_job(cx, topic, op, Offset(offset), (delay_ms, pauses_key))
             }
             QueueCommand::Promote { offset } => {
                 let (queue, topic) = self.queue(group)?;

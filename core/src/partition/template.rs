@@ -70,7 +70,9 @@ impl Partitions {
                     "compaction would never remove their old values; export it and import into a new topic",
                 );
             }
-            for queue in partition.queues.by_name().filter(|queue| queue.settings().is_ordered()) {
+            for queue in
+                partition.queues.by_name().filter(|queue| queue.settings().key_rules().ordering_setting().is_some())
+            {
                 let jobs = queue.status(cx, &partition.topic);
                 // A queue does not count jobs that are not durable yet, or wait for a transaction.
                 if jobs.ready + jobs.pending + jobs.scheduled + jobs.blocked > 0 || log.decided_end() < log.next() {

@@ -10,12 +10,14 @@
 use super::failed::{REDRIVE_QUEUE, dead_header, job_offset};
 use super::job_ids::id_texts;
 use super::job_search::JobFilter;
+use super::key_backlogs;
 use super::script::{Client, Script, ScriptOrder};
 use crate::api::{
     DeadLetterIds, Item, JobFailure, JobInQueue, JobStage, JobState, JobStep, PartitionList, PartitionName, ReadFrom,
     Reply, TopicRef, command, name_of,
 };
 use crate::error::{Code, RequestError};
+use crate::format::backlog::BacklogEntry;
 use crate::format::message::Message;
 use crate::format::producers::Id;
 use crate::format::{layout, names};
@@ -50,6 +52,8 @@ pub(crate) enum JobName {
     Ids(Vec<Id>),
     /// Instead of telling of these jobs, it lists the texts of their ids.
     TextsOf(OrderedSet<u64>),
+    /// Instead of telling of jobs, it lists the keys of this queue that have the most.
+    KeysOf { queue: String, max: u64 },
 }
 
 /// What the log has at the offset of a job.
@@ -57,6 +61,8 @@ enum StoredJob {
     Message {
         time_ms: i64,
         due_ms: Option<i64>,
+        /// The hash of its key.
+        key: u64,
         only_queue: Option<Vec<u8>>,
         id_text: Option<Vec<u8>>,
     },
@@ -103,6 +109,9 @@ impl JobQuery {
             }
             JobName::TextsOf(offsets) => {
                 return Ok(Reply::IdTexts(id_texts(client, self.topic.clone(), &offsets).await?));
+            }
+            JobName::KeysOf { queue, max } => {
+                return Ok(Reply::KeyBacklogs(key_backlogs::largest(client, &logs, &queue, max).await?));
             }
             JobName::Ids(ids) => {
                 for place in logs.iter().map(place) {
@@ -186,7 +195,8 @@ impl<'a> JobPartition<'a> {
             Item::Message { offset: at, message, .. } if at == offset => {
                 let (time_ms, only_queue) = (message.timestamp_ms, message.only_queue().map(Vec::from));
                 let id_text = message.id_text().map(Vec::from);
-                stored = StoredJob::Message { time_ms, due_ms: message.due_ms(), only_queue, id_text };
+                let key = BacklogEntry::of(at, &message, true).key;
+                stored = StoredJob::Message { time_ms, due_ms: message.due_ms(), key, only_queue, id_text };
             }
             _ => {}
         });
@@ -204,7 +214,8 @@ impl<'a> JobPartition<'a> {
             StoredJob::Message { time_ms, id_text, .. } => (Some(*time_ms), id_text.clone()),
             StoredJob::Removed | StoredJob::Invisible => (None, None),
         };
-        let state = match (stage, stored) {
+        let mut state = match (stage, stored) {
+            (JobStage::Replaced, _) => JobState::Replaced,
             (JobStage::Skipped, _) => JobState::Skipped,
             (JobStage::Done(job), _) => JobState::Done(Some(job)),
             (JobStage::Pending(pending), _) if pending.run.is_some() => JobState::Pending(pending),
@@ -230,7 +241,15 @@ impl<'a> JobPartition<'a> {
             }
             (JobStage::Unseen | JobStage::Ready, _) => JobState::Ready,
         };
-        Ok(JobStep { partition: self.partition.index, offset, queue, is_paused, time_ms, id_text, state })
+        let mut limited_by = None;
+        if let (StoredJob::Message { key, .. }, "ready" | "blocked") = (stored, state.word()) {
+            let wait = client.call(command::FindWait { topic: self.topic(), queue: queue.clone(), key: *key }).await?;
+            match wait.behind.filter(|first| *first != offset && !matches!(state, JobState::Pending(_))) {
+                Some(first) => state = JobState::Blocked { behind: Some(first) },
+                None => limited_by = wait.limited_by,
+            }
+        }
+        Ok(JobStep { partition: self.partition.index, offset, queue, is_paused, time_ms, id_text, state, limited_by })
     }
 
     /// Reads all dead letters of the partition. Their times can't narrow that, because the clock may have been set.

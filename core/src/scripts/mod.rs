@@ -8,6 +8,7 @@ pub(crate) mod job_search;
 pub(crate) mod job_story;
 pub(crate) mod kafka_groups;
 pub(crate) mod kafka_transactions;
+pub(crate) mod key_backlogs;
 pub(crate) mod queue_creation;
 mod redrive;
 pub(crate) mod script;

@@ -29,6 +29,8 @@ pub struct JobStep {
     pub at_ms: Option<i64>,
     /// If it is blocked by its key: the job that must be finished first.
     pub behind: Option<Position>,
+    /// If it is ready: the limit for which it waits, as in [`QueueStatus`](crate::QueueStatus).
+    pub limited_by: Option<String>,
     /// How often it was delivered. The broker forgets the details of all but the latest jobs that are done.
     pub deliveries: Option<u64>,
     /// If it is running or done: the address or the name of its worker.
@@ -55,7 +57,7 @@ pub struct JobStep {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum JobState {
-    /// It was published for later, and is not due.
+    /// It was published for later, or its key has not been quiet yet.
     Scheduled,
     /// It waits for an earlier job of its key, or for its transaction or its copies.
     Blocked,
@@ -69,6 +71,8 @@ pub enum JobState {
     Done,
     /// It was cancelled.
     Cancelled,
+    /// A later job of its key has replaced it, in a queue with a debounce.
+    Replaced,
     /// It has become a dead letter.
     Failed,
     /// The queue begins after it.
@@ -77,7 +81,7 @@ pub enum JobState {
     Unknown,
 }
 
-const WORDS: [(JobState, &str); 10] = [
+const WORDS: [(JobState, &str); 11] = [
     (JobState::Scheduled, "scheduled"),
     (JobState::Blocked, "blocked"),
     (JobState::Ready, "ready"),
@@ -85,6 +89,7 @@ const WORDS: [(JobState, &str); 10] = [
     (JobState::Retrying, "retrying"),
     (JobState::Done, "done"),
     (JobState::Cancelled, "cancelled"),
+    (JobState::Replaced, "replaced"),
     (JobState::Failed, "failed"),
     (JobState::Skipped, "skipped"),
     (JobState::Unknown, "unknown"),
@@ -189,6 +194,7 @@ fn step(rest: &[u8]) -> Option<JobStep> {
         id_text: fields.text("idText"),
         at_ms: time("at"),
         behind: fields.number("behind").map(|offset| Position::new(partition, offset)),
+        limited_by: fields.text("limitedBy"),
         deliveries: fields.number("deliveries"),
         worker: fields.text("peer"),
         running_ms: fields.number("runningMs"),

@@ -59,7 +59,11 @@ pub struct QueueStatus {
     pub hung: u64,
     /// The workers whose slots are all held by such runs.
     pub stuck_workers: u64,
-    /// The setting for which ready jobs wait: `concurrency` or `rate`.
+    /// The keys that have due jobs, if the queue goes by keys.
+    pub keys: u64,
+    /// The jobs that later ones of their keys have replaced since the broker started.
+    pub replaced: u64,
+    /// The limit for which all ready jobs wait: `concurrency`, `rate`, `key-concurrency`, `key-rate` or `key-pause`.
     pub limited_by: Option<String>,
 }
 
@@ -359,7 +363,7 @@ fn with_reason<'a>(words: &[Word<'a>], reason: &'a str) -> Vec<Word<'a>> {
 }
 
 /// Accepts a reply that names the offset of this job.
-fn is(job: Position) -> impl Fn(&[u8]) -> Option<()> {
+pub(crate) fn is(job: Position) -> impl Fn(&[u8]) -> Option<()> {
     move |rest| (first_number(rest)? == job.offset).then_some(())
 }
 
@@ -388,6 +392,8 @@ fn queue(rest: &[u8]) -> Option<QueueStatus> {
         failing: fields.number("failing").unwrap_or(0),
         hung: fields.number("hung").unwrap_or(0),
         stuck_workers: fields.number("stuckWorkers").unwrap_or(0),
+        keys: fields.number("keys").unwrap_or(0),
+        replaced: fields.number("replaced").unwrap_or(0),
         limited_by: fields.text("limitedBy"),
         paused: fields.get("paused").is_some(),
     })

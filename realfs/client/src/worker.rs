@@ -13,7 +13,7 @@ mod runs;
 mod slot;
 mod stopper;
 
-pub use delivery::{Delivery, HandlerError, Reject};
+pub use delivery::{Delivery, HandlerError, Reject, RetryLater};
 pub use notice::Notice;
 pub use stopper::Stopper;
 

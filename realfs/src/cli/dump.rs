@@ -384,10 +384,14 @@ fn journal_fields(frame: &Frame<'_>) -> Option<Vec<(&'static str, Value)>> {
             ("messages", ranges.iter().map(|range| format!("{range:?}")).collect()),
             ("forgottenBelow", forgotten_below.into()),
         ],
-        Some(Extension::Notes { page, entries, errors }) => {
+        Some(Extension::Notes { page, entries, errors, by_key }) => {
             let mut fields = vec![("operation", "notes".into())];
             fields.extend((!page.is_empty()).then(|| ("page", format!("{}..{}", page.start, page.end).into())));
             fields.extend([("entries", entries.len().into()), ("errors", errors.len().into())]);
+            for (name, jobs) in [("parked", by_key.parked), ("replaced", by_key.replaced), ("pausing", by_key.pausing)]
+            {
+                fields.extend((!jobs.is_empty()).then(|| (name, jobs.len().into())));
+            }
             fields
         }
         _ => operation_fields(operation_of(frame)?),

@@ -26,8 +26,8 @@ Examples:
   plimsoll job 2:17 @orders
   plimsoll job --key customer-17 @orders --last 3
 
-For each work queue it prints one of: scheduled, blocked, ready, running, retrying, done, cancelled, failed, skipped \
-(the queue begins after it), or unknown (the job or its dead letter was removed, or the queue was moved past it). \
+For each work queue it prints one of: scheduled, blocked, ready, running, retrying, done, cancelled, replaced (by a \
+later job of its key), failed, skipped (the queue begins after it), or unknown (the job or its dead letter was removed, or the queue was moved past it). \
 If a failed job was retried, the next row is its retry.
 
 A position, or an id that the topic still remembers, is found at once. For anything else the topic is read.
@@ -183,6 +183,11 @@ fn details(step: &JobStep) -> String {
             Some(first) => format!("waits for {first}, which has its key"),
             None => "waits for a transaction or for copies".to_owned(),
         }),
+        JobState::Ready => parts.extend(step.limited_by.as_deref().map(|limit| match limit {
+            "key-pause" => "a worker has paused its key".to_owned(),
+            limit => format!("limited by {limit}"),
+        })),
+        JobState::Replaced => parts.push("by a later job of its key".to_owned()),
         JobState::Running => {
             parts.extend(step.worker.as_ref().map(|worker| format!("on {worker}")));
             parts.extend(step.running_ms.map(|ms| format!("for {}", time::span(ms))));

@@ -5,6 +5,7 @@ mod ending;
 mod executor;
 mod failed;
 mod ids;
+mod keys;
 mod list;
 mod paging;
 mod redrive;
@@ -61,6 +62,7 @@ enum Verb {
     Extend(settings::ExtendArgs),
     Settings(settings::ShowArgs),
     List(list::Args),
+    Keys(keys::Args),
     Pending(PendingArgs),
     Scheduled(scheduled::ListArgs),
     Done(done::Args),
@@ -136,6 +138,7 @@ pub(crate) fn run(args: Args) -> i32 {
     match args.verb {
         Verb::Work(args) => work::run(args),
         Verb::List(args) => exit_code("queue list", list::list(&args)),
+        Verb::Keys(args) => exit_code("queue keys", keys::list(&args)),
         Verb::Pending(args) => exit_code("queue pending", pending(&args)),
         Verb::Create(args) => exit_code("queue create", settings::create(&args)),
         Verb::Alter(args) => exit_code("queue alter", settings::alter(&args)),

@@ -51,7 +51,7 @@ pub(crate) fn number(unit: Unit, range: &RangeInclusive<u64>, text: &str) -> Res
             at.ok_or_else(|| format!("must be {}", words.join(" or ")))? as u64
         }
         Unit::Or(word, _) if text == word => 0,
-        Unit::Or(_, unit) => return number(*unit, range, text),
+        Unit::Or(_, unit) | Unit::Optional(_, unit) => return number(*unit, range, text),
     };
     unit.check(range, value).map(|()| value)
 }
@@ -76,7 +76,7 @@ pub(crate) fn placeholder(unit: Unit) -> String {
         Unit::Bytes => "BYTES".into(),
         Unit::Milliseconds | Unit::Nanoseconds => "TIME".into(),
         Unit::Words(words) => words.join("|"),
-        Unit::Or(word, unit) => format!("{}|{word}", placeholder(*unit)),
+        Unit::Or(word, unit) | Unit::Optional(word, unit) => format!("{}|{word}", placeholder(*unit)),
     }
 }
 

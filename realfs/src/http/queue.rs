@@ -1,13 +1,17 @@
-//! What the page of a work queue shows beside its jobs: its settings and its workers.
+//! What the page of a work queue shows beside its jobs: its settings, its keys and its workers.
 
 use super::answer::{CompleteRequest, HttpError};
 use super::{Gateway, body};
+use crate::job_steps::backlog_object;
 use crate::queue_settings::with_defaults;
 use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
+use plimsoll_core::setting_table::Unit;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+
+const KEYS_SHOWN: u64 = 10;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -22,9 +26,18 @@ pub(super) fn settings(gateway: &Gateway, request: &CompleteRequest) -> Result<V
     let held = with_defaults(gateway.access.connect_to_logs(&request.caller)?.configure(&topic, &queue, &[])?);
     let shown = |row: &QueueDefinition| {
         let value = held.iter().find(|(name, _)| name == row.name).map_or("0", |(_, value)| value);
+        // Where 0 is not off, as in a debounce of 0 s, the word says that.
+        let value = if value == "0" && !matches!(row.unit, Unit::Optional(..)) { "off" } else { value };
         json!({ "name": row.flag, "value": value, "is_time": row.name.ends_with("-ms"), "help": row.help })
     };
     Ok(json!({ "settings": QUEUE_SETTINGS.iter().map(shown).collect::<Value>() }))
+}
+
+/// `/api/keys`: those with the most waiting jobs.
+pub(super) fn keys(gateway: &Gateway, request: &CompleteRequest) -> Result<Value, HttpError> {
+    let QueueName { topic, queue } = body::parse(&request.body)?;
+    let backlogs = gateway.access.connect(&request.caller)?.backlogs(&topic, &queue, KEYS_SHOWN)?;
+    Ok(json!({ "keys": backlogs.iter().map(backlog_object).collect::<Value>() }))
 }
 
 /// The consumers of one name.

@@ -35,6 +35,7 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/groups.js", include_str!("page/groups.js")),
     ("/job.js", include_str!("page/job.js")),
     ("/job-actions.js", include_str!("page/job-actions.js")),
+    ("/keys.js", include_str!("page/keys.js")),
     ("/list.js", include_str!("page/list.js")),
     ("/messages.js", include_str!("page/messages.js")),
     ("/overview.js", include_str!("page/overview.js")),
@@ -74,6 +75,7 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/job", answers(jobs::steps))
         .route("/api/search-jobs", answers(jobs::search))
         .route("/api/queue", answers(queue::settings))
+        .route("/api/keys", answers(queue::keys))
         .route("/api/workers", answers(queue::workers))
         .route("/api/promote", changes(jobs::promote))
         .route("/api/failed", api_answers(failed::list))

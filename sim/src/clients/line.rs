@@ -176,9 +176,10 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, level: &str, history: &His
                 QueueOp::Promote { offset } => format!("PROMOTE {name} {partition}{offset}"),
                 QueueOp::GetState { offset } => format!("JOB @{topic} {partition}{offset}"),
                 QueueOp::Timeout { after_ms } => format!("CONFIGURE {name} timeout-ms={after_ms}"),
-                QueueOp::Limit(Some(Limits { concurrency, rate })) => {
+                QueueOp::Limit(Some(Limits { concurrency, rate, is_fair })) => {
                     let period = if *rate > 0 { format!(" rate-period-ms={RATE_PERIOD_MS}") } else { String::new() };
-                    format!("CONFIGURE {name} concurrency={concurrency} rate={rate}{period}")
+                    let fair = if *is_fair { " fair=yes" } else { "" };
+                    format!("CONFIGURE {name} concurrency={concurrency} rate={rate}{period}{fair}")
                 }
                 QueueOp::Limit(None) => format!("CONFIGURE {name} concurrency=default rate=default"),
                 QueueOp::Release { offset } => format!("RELEASE {name} {partition}{offset}"),

@@ -185,7 +185,7 @@ impl World {
     }
 
     /// All copies are complete before and afterwards.
-    pub(super) fn without_other_faults(&mut self, happen: fn(&mut World) -> Flow) -> Flow {
+    pub(super) fn without_other_faults(&mut self, happen: impl FnOnce(&mut World) -> Flow) -> Flow {
         self.recover_fully()?;
         self.is_calm = true;
         // The checkers read the disk when a broker is ready, so that must have healed all of it.

@@ -13,6 +13,7 @@
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
 //! | ACLs, SCRAM users, a reader of `__consumer_offsets` | `provisioning.rs`, `administrators.rs`, `monitor.rs` |
 //! | limits of queues, schedules, priorities | `limits.rs`, `recurring.rs`, `priorities.rs` |
+//! | turns and debounce by key | `turns.rs`, `debounce.rs`, `own_queue.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
 //! | how some runs end | `review.rs`, `pressure.rs`, `detection.rs` |
@@ -28,6 +29,7 @@ mod calm;
 mod coincidences;
 pub mod coverage;
 mod damage;
+mod debounce;
 mod detection;
 mod direct;
 mod disks;
@@ -40,6 +42,7 @@ mod limits;
 mod malformed;
 mod monitor;
 mod network;
+mod own_queue;
 mod pair;
 mod partner;
 mod plan;
@@ -56,6 +59,7 @@ mod storm;
 mod takeover;
 mod transactions;
 mod trigger;
+mod turns;
 mod whole_topic;
 
 pub use crate::verdict::{Finished, Stats, Verdict};

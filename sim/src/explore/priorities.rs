@@ -68,7 +68,7 @@ impl World {
         Ok(())
     }
 
-    fn worker_of_whole_topics(&mut self) -> Flow<ConnectionId> {
+    pub(super) fn worker_of_whole_topics(&mut self) -> Flow<ConnectionId> {
         let worker = self.machine.connect();
         self.command(worker, "ENABLE partitions").map(|_| worker)
     }

@@ -84,6 +84,8 @@ pub(super) struct World {
     /// See `recurring.rs` and `priorities.rs`.
     pub(super) has_schedule: bool,
     pub(super) has_priorities: bool,
+    /// See `own_queue.rs`.
+    pub(super) has_keyed_queues: bool,
     /// Nothing is drawn that interrupts a start.
     pub(super) is_calm: bool,
     /// The next start may be refused for damage.
@@ -259,12 +261,14 @@ impl World {
         history.clients_without_own_lease = &clients::ALL_REDIS;
         if dice.percent_aside("queues have limits", if has_queues { 25 } else { 0 }) {
             let (concurrency, rate) = dice.pick("concurrency and rate", &[(2, 0), (0, 3), (1, 0), (0, 1), (3, 2)]);
-            history.limits = Some(Limits { concurrency, rate });
+            history.limits =
+                Some(Limits { concurrency, rate, is_fair: dice.percent_aside("limited queues are fair", 50) });
         }
         // Their topics would take room that the checkers of a total capacity don't know of.
         let percent = if history.has_total_capacity { 0 } else { 15 };
         let has_schedule = dice.percent_aside("a schedule runs", percent);
         let has_priorities = dice.percent_aside("a topic has priorities", percent);
+        let has_keyed_queues = dice.percent_aside("queues go by keys", percent);
         history.xadd_replicated = config.xadd_level == XaddLevel::Replicated;
         history.replicates_by_default = plan.has_copies() && config.defaults_to_safest;
         let mut machine = Machine::new(config, plan.needed, plan.directories, &plan.disk);
@@ -292,6 +296,7 @@ impl World {
             has_wild_clock,
             has_schedule,
             has_priorities,
+            has_keyed_queues,
             is_calm: false,
             may_need_repair: false,
             havoc: None,

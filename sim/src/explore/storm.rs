@@ -85,6 +85,8 @@ const INCIDENTS: &[Incident] = &[
     incident("a queue is limited", |it| if it.history.limits.is_some() { 25 } else { 0 }, World::limit_a_queue),
     incident("a schedule is changed", World::weight_of_schedule, World::schedule_is_changed),
     incident("jobs have priorities", |it| if it.has_priorities { 15 } else { 0 }, World::jobs_have_priorities),
+    incident("keys take turns", |it| if it.has_keyed_queues { 10 } else { 0 }, World::keys_take_turns),
+    incident("jobs are debounced", |it| if it.has_keyed_queues { 10 } else { 0 }, World::jobs_are_debounced),
 ];
 
 impl World {

@@ -618,6 +618,8 @@ pub(crate) struct Heartbeat {
 pub(crate) struct Limits {
     pub(crate) concurrency: usize,
     pub(crate) rate: usize,
+    /// Its keys take turns too.
+    pub(crate) is_fair: bool,
 }
 
 pub(crate) const RATE_PERIOD_MS: u64 = 300;

@@ -427,10 +427,19 @@ impl Journal {
                 self.backlog = backlog;
             }
             // Entries of the backlog.
-            7 => {
+            7 | 9 => {
+                let [parked, replaced] = if *kind == 9 { take_key_notes(&mut rest)? } else { Default::default() };
                 // A page replaces all that the backlog had in its range.
                 let page = u64::from_be_bytes(take(&mut rest)?)..u64::from_be_bytes(take(&mut rest)?);
                 self.backlog.retain(|offset| !page.contains(offset));
+                for offset in &replaced {
+                    self.pending.remove(offset);
+                    self.backlog.remove(offset);
+                }
+                // With the entries they cover all offsets that the record passes.
+                let last = parked.iter().chain(&replaced).max();
+                self.next = last.map_or(self.next, |last| self.next.max(last + 1));
+                self.backlog.extend(parked);
                 for _ in 0..u32::from_be_bytes(take(&mut rest)?) {
                     let offset = u64::from_be_bytes(take(&mut rest)?);
                     let holds_its_key = i64::from_be_bytes(take(&mut rest)?) == i64::MIN;
@@ -454,6 +463,20 @@ pub(crate) fn committed(layer: Layer, topic: &str, group: &str, disk: &SimDisk) 
     let in_file = parse_offset(&layer.file(disk, &layout::group_offset(&layout::topic(topic), group), 0, 100)?)?;
     let log_id = StoredLog::new(layer, topic).log_id(disk)?;
     Some(in_file.max(LogRecords::read(layer, &log_id, disk).group(group)))
+}
+
+/// Reads the notes of a record of kind 9, and returns its parked and its replaced jobs.
+fn take_key_notes(rest: &mut &[u8]) -> Option<[Vec<u64>; 2]> {
+    let mut parts = [const { Vec::new() }; 4];
+    // The last two are the pauses, and the times of debounced jobs.
+    for offsets in &mut parts {
+        for _ in 0..u32::from_be_bytes(take(rest)?) {
+            let (base, bits) = (u64::from_be_bytes(take(rest)?), u64::from_be_bytes(take(rest)?));
+            offsets.extend((0..64).filter(|bit| bits >> bit & 1 == 1).map(|bit| base + bit));
+        }
+    }
+    let [parked, replaced, ..] = parts;
+    Some([parked, replaced])
 }
 
 fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {

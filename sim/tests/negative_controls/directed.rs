@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 22] = [
+pub(super) const STORIES: [(Planted, Story); 24] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -30,6 +30,8 @@ pub(super) const STORIES: [(Planted, Story); 22] = [
     (Planted::JobRetryNotForced, queues::a_retry_is_durable_when_it_is_answered),
     (Planted::PastLetterReusesSequence, queues::a_journal_that_was_set_back_loses_no_dead_letter),
     (Planted::PastPageKeepsFinished, queues::a_purged_job_stays_finished),
+    (Planted::RefillPassesEarlierJobs, queues::parked_jobs_keep_their_order),
+    (Planted::PagesLackParkedJobs, queues::parked_jobs_outlast_checkpoints),
     (Planted::RefusedAckOfPositionSkips, queues::a_refused_ack_of_a_position_brings_its_messages_again),
     (Planted::PastLaggingCopyTakesOver, |planted| a_takeover_keeps_a_transaction(planted, "PURGE @t end\n")),
     (Planted::PastTakeoverUndoesDeletion, |planted| a_takeover_keeps_a_transaction(planted, "DELETE @t\n")),

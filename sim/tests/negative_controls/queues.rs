@@ -71,3 +71,41 @@ pub(super) fn a_refused_ack_of_a_position_brings_its_messages_again(planted: Opt
     assert!(h.ask(reader, format!("TX DURABLE {}\n{parts}\n", parts.len()).as_bytes()).starts_with("ERR NO_TOPIC"));
     h.ask(reader, b"FETCH @t g 1 0\n").ends_with("MSG 0 a\nEND 1\n")
 }
+
+/// Publishes a job for each of these keys to a queue with an order, in which a key has a window of two jobs.
+fn with_parked_jobs(planted: Option<Planted>, keys: &str) -> (Harness, Config) {
+    let config = Config { threshold_divisor: 1024, journal_bytes: 512, ..started(planted).1 };
+    let mut h = Harness::new(config.clone());
+    h.start();
+    ask(&mut h, &["OPEN q start order=key"]);
+    for key in keys.chars() {
+        ask(&mut h, &[&format!("PUBN DURABLE 1 key={key}\n{key}")]);
+    }
+    (h, config)
+}
+
+/// Confirms all jobs of this key that come, and keeps the others. Returns the offsets of the first.
+fn work_on_key(h: &mut Harness, key: char) -> Vec<u64> {
+    let mut offsets = Vec::new();
+    while let Some(job) = ask(h, &["CONSUMER c", "RESERVE q 1 0 600000"]).strip_prefix("MSG ") {
+        let (offset, value) = job.split_once(' ').expect("a job");
+        if value.starts_with(key) {
+            ask(h, &["CONSUMER c", &format!("CONFIRM q {offset}")]);
+            offsets.push(offset.parse().expect("an offset"));
+        }
+    }
+    offsets
+}
+
+pub(super) fn parked_jobs_keep_their_order(planted: Option<Planted>) -> bool {
+    let (mut h, _) = with_parked_jobs(planted, "aaaaaabbbbbababab");
+    work_on_key(&mut h, 'b');
+    ask(&mut h, &["CONSUMER c", "CONFIRM q 0"]);
+    work_on_key(&mut h, 'a') == [1, 2, 3, 4, 5, 11, 13, 15]
+}
+
+pub(super) fn parked_jobs_outlast_checkpoints(planted: Option<Planted>) -> bool {
+    let (mut h, config) = with_parked_jobs(planted, &"a".repeat(30));
+    h.kill_and_restart(config);
+    work_on_key(&mut h, 'a').len() == 30
+}

@@ -1,6 +1,6 @@
 //! What has become of jobs, and how long they run.
 
-use super::status::{PendingState, PendingStatus};
+use super::status::{PendingState, PendingStatus, QueueLimit};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -43,6 +43,8 @@ pub(crate) enum JobStage {
     Pending(PendingStatus),
     /// It was confirmed lately.
     Done(DoneJob),
+    /// A later job of its key has replaced it.
+    Replaced,
     /// It is not delivered any more.
     Finished {
         /// The retry of a failed job counts as its cancellation. `None`: the queue has forgotten that, or was moved
@@ -75,6 +77,29 @@ pub(crate) struct JobStep {
     pub(crate) time_ms: Option<i64>,
     pub(crate) id_text: Option<Vec<u8>>,
     pub(crate) state: JobState,
+    /// Why it has to wait although it is ready.
+    pub(crate) limited_by: Option<QueueLimit>,
+}
+
+/// What holds back the jobs of one key in one partition.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct KeyWait {
+    /// The job that has to be finished first.
+    pub(crate) behind: Option<u64>,
+    pub(crate) limited_by: Option<QueueLimit>,
+}
+
+/// A key of a work queue with its due jobs.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct KeyBacklog {
+    /// 0: the jobs without a key.
+    pub(crate) hash: u64,
+    /// A queue does not know it. It is read from the job at the offset `job`.
+    pub(crate) key: Option<Vec<u8>>,
+    pub(crate) job: Option<u64>,
+    pub(crate) waiting: u64,
+    pub(crate) running: u64,
+    pub(crate) limited_by: Option<QueueLimit>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -91,6 +116,7 @@ pub(crate) enum JobState {
     /// `None`: the queue has forgotten the details.
     Done(Option<DoneJob>),
     Cancelled,
+    Replaced,
     Failed(JobFailure),
     Unknown,
 }
@@ -136,6 +162,7 @@ impl JobState {
             },
             JobState::Done(_) => "done",
             JobState::Cancelled => "cancelled",
+            JobState::Replaced => "replaced",
             JobState::Failed(_) => "failed",
             JobState::Unknown => "unknown",
         }

@@ -132,6 +132,10 @@ pub struct JobCounts {
     pub hung: u64,
     /// Workers whose slots are all held by such runs.
     pub stuck_workers: u64,
+    /// The keys that have due jobs, in a queue that goes by keys.
+    pub keys: u64,
+    /// Jobs that later ones of their keys have replaced since the start.
+    pub replaced: u64,
     /// Why jobs that are ready have to wait.
     pub limited_by: Option<QueueLimit>,
 }
@@ -143,6 +147,12 @@ pub enum QueueLimit {
     Concurrency = 1,
     /// As many jobs have begun in this period as `rate` allows.
     Rate = 2,
+    /// As many jobs of the key run as `key-concurrency` allows (P29).
+    KeyConcurrency = 3,
+    /// As many jobs of the key have begun in this period as `key-rate` allows.
+    KeyRate = 4,
+    /// A worker has paused the key.
+    KeyPause = 5,
 }
 
 impl QueueLimit {
@@ -150,6 +160,9 @@ impl QueueLimit {
         match self {
             QueueLimit::Concurrency => "concurrency",
             QueueLimit::Rate => "rate",
+            QueueLimit::KeyConcurrency => "key-concurrency",
+            QueueLimit::KeyRate => "key-rate",
+            QueueLimit::KeyPause => "key-pause",
         }
     }
 }

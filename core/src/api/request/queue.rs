@@ -6,8 +6,8 @@ use crate::access::Right;
 use crate::access::Right::{Consume, Manage, Observe};
 use crate::api;
 use crate::api::{
-    ConsumerStatus, JobInQueue, Level, Messages, PendingStatus, Publish, Reply, SeekTo, TopicRef, WaitingKind,
-    WaitingState,
+    ConsumerStatus, JobInQueue, KeyBacklog, KeyWait, Level, Messages, PendingStatus, Publish, Reply, SeekTo, TopicRef,
+    WaitingKind, WaitingState,
 };
 use crate::ordered::OrderedSet;
 use crate::queue_settings::{QueueChange, QueueSettings};
@@ -30,7 +30,7 @@ commands! {
         returns QueueSettings { Reply::Configured(settings) => *settings };
 
     /// Returns all settings, or fails if one of these has another value.
-    Expect { settings: Box<QueueSettings> } verb "CONFIGURE", needs Observe;
+    Expect { settings: Box<QueueChange> } verb "CONFIGURE", needs Observe;
 
     Reserve {
         /// Creates the queue if there is none of this name.
@@ -66,7 +66,8 @@ commands! {
     Abort { offset: u64, delay_ms: Option<u64>, error: Option<String> } verb "ABORT", needs Consume;
 
     /// Gives a message back that its consumer could not begin. The delivery does not count.
-    Release { offset: u64, delay_ms: u64 } verb "RELEASE", needs Consume;
+    /// `pauses_key`: no job of its key begins during the delay.
+    Release { offset: u64, delay_ms: u64, pauses_key: bool } verb "RELEASE", needs Consume;
 
     /// Makes a message a dead letter, however often it was delivered.
     Reject { offset: u64, error: Option<String> } verb "REJECT", needs Consume;
@@ -129,6 +130,13 @@ commands! {
 
     /// What each work queue knows of the job at this offset.
     LocateJob { offset: u64 } verb "JOB", needs Observe, returns Vec<JobInQueue> { Reply::JobInQueues(all) => all };
+
+    /// What holds back the jobs of the key with this hash.
+    FindWait { queue: String, key: u64 } verb "JOB", needs Observe, returns KeyWait { Reply::KeyWait(wait) => wait };
+
+    /// The keys with the most due jobs, the largest first.
+    KeyBacklogs { queue: String, max: u64 }
+        verb "BACKLOGS", needs Consume, returns Vec<KeyBacklog> { Reply::KeyBacklogs(keys) => keys };
 
     /// The offsets of the publish with this id. None, if it is not in the dedup window.
     FindId { id: (u64, u32) } verb "JOB", needs Consume, returns Range<u64> { Reply::Offsets(offsets) => offsets };

@@ -20,10 +20,11 @@ pub(super) async fn restore(
     topic: &FoundLog,
     state: &mut QueueState,
 ) -> Result<(), IoError> {
-    let jobs = pending_with_keys(originals, topic, state).await?;
-    let mut first_of_key = OrderedMap::new();
+    let JobsWithKeys { pending: jobs, first_parked } = read_keys(originals, topic, state).await?;
+    let mut first_of_key = first_parked.clone();
     for waiting in state.backlog.from(0).filter(|entry| !entry.is_scheduled()) {
-        first_of_key.entry(waiting.key).or_insert(waiting.offset);
+        let first = first_of_key.entry(waiting.key).or_insert(waiting.offset);
+        *first = waiting.offset.min(*first);
     }
     for job in jobs {
         let Some(kept) = state.replayed.pending.get(&job.offset) else { continue };
@@ -38,28 +39,41 @@ pub(super) async fn restore(
             state.backlog.insert(job);
         }
     }
+    // A job with an entry would run before the parked ones of its key.
+    let is_behind_parked =
+        |entry: &BacklogEntry| first_parked.get(&entry.key).is_some_and(|first| *first < entry.offset);
+    for entry in Vec::from_iter(state.backlog.from(0).filter(|entry| entry.due_ms == 0 && is_behind_parked(entry))) {
+        state.backlog.remove(entry.offset);
+        state.backlog.notes_mut().parked.insert(entry.offset);
+    }
     Ok(())
 }
 
-async fn pending_with_keys(
-    originals: &PreRepairView,
-    topic: &FoundLog,
-    state: &QueueState,
-) -> Result<Vec<BacklogEntry>, IoError> {
-    let (pending, mut jobs) = (&state.replayed.pending, Vec::new());
+#[derive(Default)]
+struct JobsWithKeys {
+    pending: Vec<BacklogEntry>,
+    /// The offset of the first parked job of each key.
+    first_parked: OrderedMap<u64, u64>,
+}
+
+async fn read_keys(originals: &PreRepairView, topic: &FoundLog, state: &QueueState) -> Result<JobsWithKeys, IoError> {
+    let (pending, parked, mut jobs) = (&state.replayed.pending, &state.backlog.notes().parked, JobsWithKeys::default());
     let mut visit = |frame: &Frame<'_>| {
-        if pending.range(frame.offset..frame.offset + frame.count).next().is_none() {
+        let offsets = frame.offset..frame.offset + frame.count;
+        if pending.range(offsets.clone()).next().is_none() && parked.count_in(offsets) == 0 {
             return;
         }
         let mut buffer = Vec::new();
         let Some(plain) = frame.unpack(&mut buffer, originals.io.decoders()) else { return };
         for (offset, message) in plain.messages().into_iter().flatten() {
             if message.key.is_some() && pending.contains_key(&offset) {
-                jobs.push(BacklogEntry::of(offset, &message, true));
+                jobs.pending.push(BacklogEntry::of(offset, &message, true));
+            } else if message.key.is_some() && parked.contains(offset) {
+                jobs.first_parked.entry(BacklogEntry::of(offset, &message, true).key).or_insert(offset);
             }
         }
     };
-    if !pending.is_empty() {
+    if !pending.is_empty() || !parked.is_empty() {
         segments::replay(originals, topic, u64::MAX, &mut visit).await?;
     }
     Ok(jobs)

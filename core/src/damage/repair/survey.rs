@@ -176,6 +176,9 @@ impl Survey<'_> {
             if state.cancellations.end() > state.replayed.next {
                 self.originals.io.add_features(FrameFeatures::QUEUE_RESETS);
             }
+            if !state.backlog.notes().is_empty() {
+                self.originals.io.add_features(FrameFeatures::JOBS_BY_KEY);
+            }
             if state.has_promoted_jobs() {
                 self.originals.io.add_features(FrameFeatures::PROMOTED_JOBS);
             }
@@ -204,7 +207,9 @@ impl Survey<'_> {
             // number, it would count as already published, and would be lost.
             let lost: u64 = hurts.iter().map(|hurt| hurt.lost.end - hurt.lost.start).sum();
             state.replayed.sequence = state.replayed.sequence.saturating_add(u32::try_from(lost).unwrap_or(u32::MAX));
-            if log.toml.queue.get(QueueSetting::Order) == Some(1) {
+            if log.toml.queue.get(QueueSetting::Order) == Some(1)
+                || log.toml.queue.get(QueueSetting::DebounceMs).is_some()
+            {
                 key_order::restore(self.originals, topic, &mut state).await?;
             }
             // The confirmation of a job's last delivery may be among the lost operations. Counting that delivery as a

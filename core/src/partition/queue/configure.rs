@@ -10,6 +10,7 @@ use crate::operation::{Caller, HandlerOutcome, HandlerResult, Operation, WakeCon
 use crate::partition::settings::{not_stored, storage_error};
 use crate::partition::topic::PartitionState;
 use crate::queue_settings::{QueueChange, QueueSettings};
+use crate::setting_table::Unit;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -42,14 +43,16 @@ impl Queue {
         cx: &Context,
         topic: &PartitionState,
         op: &Operation,
-        expected: &QueueSettings,
+        expected: &QueueChange,
     ) -> HandlerResult {
         let in_effect = self.settings.in_effect(cx, topic, self.leases().backoff());
         let mut others = Vec::new();
         for (row, value) in expected.iter() {
-            let held = in_effect.get_or_default(row.setting);
-            if held != value {
-                others.push(format!("{}={}", row.name, row.show(held)));
+            // Other settings have defaults that depend on the topic or the broker.
+            let is_compared = value.is_some() || matches!(row.unit, Unit::Optional(..));
+            let held = in_effect.get(row.setting);
+            if is_compared && held != value {
+                others.push(format!("{}={}", row.name, held.map_or_else(|| row.show_default(), |held| row.show(held))));
             }
         }
         if others.is_empty() {
@@ -82,6 +85,9 @@ impl Queue {
         match (operation, result) {
             (Some(operation), Ok(())) => {
                 self.apply_settings(cx);
+                if self.settings.key_rules() != *self.leases().backlog().rules() && !self.log().is_deleted() {
+                    self.apply_key_rules(cx, topic);
+                }
                 cx.outbox.answer(operation.id, self.configured(cx, topic, &operation.caller));
             }
             (Some(operation), Err(error)) => not_stored(cx, operation.id, &format!("work queue {}", self.name), error),
@@ -98,7 +104,14 @@ impl Queue {
     fn apply_settings(&mut self, cx: &Context) {
         self.ledger.leases_mut().apply_settings(self.settings.timeout_ms(), self.settings.backoff(cx));
         self.limits.apply_settings(&self.settings.toml().queue);
-        self.look_ahead.set_ordered(self.settings.is_ordered());
+    }
+
+    /// Passes the backlog what the settings make of keys. That takes a step for each of its entries.
+    pub(super) fn apply_key_rules(&mut self, cx: &mut Context, topic: &PartitionState) {
+        let rules = self.settings.key_rules();
+        let shared = rules.takes_turns.then(|| self.limits.shared_keys(cx, topic, &self.name));
+        self.ledger.apply_key_rules(cx, rules, shared);
+        self.look_ahead.forget_found();
     }
 
     fn configured(&self, cx: &Context, topic: &PartitionState, caller: &Caller) -> Reply {

@@ -15,7 +15,7 @@
 
 use super::Queue;
 use super::callers::kept_lease;
-use super::ledger::{Delivery, QueueLimits, Reader, TakenMessage};
+use super::ledger::{ClaimLimits, Delivery, QueueLimits, Reader, TakenMessage};
 use super::limits::Allowance;
 use super::lone_jobs::WorkerLoad;
 use super::reads::{ClaimRequest, DAMAGED_MS, DeliveryResult, ReadMessages, ReadPurpose, ReserveRequest};
@@ -55,7 +55,7 @@ impl Queue {
         if worker.is_some() && (op.caller.usage().token.is_some() || !self.leases().still_running().is_empty()) {
             self.callers.add(&op.caller);
         }
-        if self.is_paused(topic) || self.ledger.awaits_reset() {
+        if self.is_paused(topic) || self.ledger.awaits_force() {
             return Ok(HandlerOutcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
         }
         if let Some(wait) = self.ledger.flush_or_wait(cx) {
@@ -65,6 +65,7 @@ impl Queue {
         self.ledger.leases_mut().take_up_by_name(&consumer);
         let max = request.max.min(self.reservations_left(cx, op, reserved)?);
         topic.visible(cx)?;
+        self.ledger.leases_mut().settle_turns(now);
         if request.shares_reply && self.delivers_alone(cx, topic, None) {
             return Ok(HandlerOutcome::Done(Reply::no_messages()));
         }
@@ -81,6 +82,10 @@ impl Queue {
         }
         self.ledger.skip_removed(cx, topic, op.id);
         self.look_ahead.advance(cx, topic, &mut self.ledger, &self.name);
+        if self.look_ahead.must_catch_up(topic, self.ledger.leases()) {
+            self.ledger.flush(cx);
+            return Ok(HandlerOutcome::wait([WakeCondition::Reads(self.key())]));
+        }
         let (bounds, limit) = (self.bounds(cx, topic, worker), self.look_ahead.unseen_limit(cx, topic, self.leases()));
         let max = max.min(self.limits.allowance(self.load(), now).jobs());
         if max == 0 && self.leases().has_ready(limit, bounds, now) && self.limits.wait_if_limited(self.load(), now) {
@@ -90,14 +95,14 @@ impl Queue {
         }
         let reader = Reader { consumer: &consumer, by: op.id };
         let mut taken = self.ledger.take(topic, max, limit, bounds, reader, now);
-        if taken.is_empty() && self.leases().backlog().ready() > 0 {
+        if taken.is_empty() && self.leases().has_ready_in_backlog(worker, now) {
             // The backlog has left room for pending messages, and these have become dead letters instead.
             taken = self.ledger.take(topic, max, limit, bounds, reader, now);
         }
         if is_lone && let Some(job) = taken.first() {
             self.lone_jobs.add(self.ledger.leases(), job.offset);
         }
-        let has_none = limit <= self.leases().next() && self.leases().backlog().ready() == 0;
+        let has_none = limit <= self.leases().next() && !self.leases().has_ready_in_backlog(worker, now);
         if taken.is_empty() && self.ledger.has_gap() && !has_none {
             // No delivery follows that would write the record of the gap.
             self.ledger.flush(cx);
@@ -200,8 +205,9 @@ impl Queue {
         if !claiming.claim.own {
             claiming.claim.max = claiming.claim.max.min(tokens);
         }
+        let limits = ClaimLimits { free_slots: slots, spends_tokens: !claiming.claim.own };
         let leases = self.ledger.leases_mut();
-        let taken = leases.claim(&claiming.claim, deliveries_max, claiming.shares_reply, slots, reader, lease);
+        let taken = leases.claim(&claiming.claim, deliveries_max, claiming.shares_reply, limits, reader, lease);
         let outcome =
             (!taken.is_empty()).then(|| self.begin_reading(cx, topic, op, taken, ReadPurpose::Claim(claiming)));
         self.advance(cx, topic);
@@ -225,7 +231,8 @@ impl Queue {
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let (slots, lease) =
             (self.limits.allowance(self.load(), cx.now()).slots, cx.now()..cx.now().after_ms(lease_ms));
-        let taken = self.ledger.leases_mut().claim(claim, None, false, slots, reader, lease);
+        let limits = ClaimLimits { free_slots: slots, spends_tokens: false };
+        let taken = self.ledger.leases_mut().claim(claim, None, false, limits, reader, lease);
         let size = taken.len() as u32;
         let kept = kept_lease(&op.caller, lease_ms);
         let mut offsets = Vec::from_iter(taken.iter().map(|taken| taken.offset));
@@ -275,7 +282,8 @@ impl Queue {
         let mut is_screened = false;
         let cancellations = self.leases().cancellations();
         let has_cancelled = cancellations.end() > 0 && taken.iter().any(|it| cancellations.contains(it.offset.0));
-        let needs_screening = read.has_job_header || has_cancelled || self.settings.expire_ms().is_some();
+        let lacks_key = taken.iter().any(|it| self.leases().backlog().has_skipped_key(it.offset));
+        let needs_screening = read.has_job_header || has_cancelled || lacks_key || self.settings.expire_ms().is_some();
         if needs_screening && !self.log().is_deleted() {
             let withheld = Withheld::find(cx, &self.name, &self.settings, self.leases(), op.id, &read.messages);
             let out = withheld.remove_from(cx, topic, &mut self.ledger, &mut self.look_ahead, &mut read.messages);

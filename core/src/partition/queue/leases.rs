@@ -200,14 +200,18 @@ impl Queue {
         topic: &PartitionState,
         op: &Operation,
         offset: Offset,
-        delay_ms: u64,
+        (delay_ms, pauses_key): (u64, bool),
     ) -> HandlerResult {
+        if pauses_key && !self.leases().backlog().rules().reads_keys() {
+            let message = format!("work queue {} can't pause a key; nothing was given back; set fair=yes", self.name);
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
         self.check_may_end_lease(op, offset, "nothing was given back")?;
         if let Some(wait) = self.ledger.flush_or_wait(cx) {
             return Ok(wait);
         }
         cx.outbox.push(op.id, Output::Held(Reply::Aborted { offset: offset.0 }));
-        self.ledger.release(cx, offset, delay_ms, op.id);
+        self.ledger.release(cx, offset, (delay_ms, pauses_key), op.id);
         self.advance(cx, topic);
         Ok(HandlerOutcome::Pending)
     }

@@ -4,6 +4,8 @@
 //! slot can leak. A request that meets a limit waits as if there were no job, and its partition is woken with the next
 //! free slot or token. Those that have delivered least lately come first.
 
+use super::backlog::SharedKeys;
+use super::key_rules::KeyRules;
 use super::name::QueueName;
 use crate::api::QueueLimit;
 use crate::context::Context;
@@ -65,7 +67,7 @@ impl PartitionLimits {
         let Load { running, reading } = member.sum_with(load, &limiter);
         Allowance {
             slots: limits.concurrency.map_or(u64::MAX, |max| max.saturating_sub(running)),
-            tokens: limits.rate.map_or(u64::MAX, |rate| limiter.tokens(rate, now).saturating_sub(reading)),
+            tokens: limits.rate.map_or(u64::MAX, |rate| limiter.bucket.tokens(rate, now).saturating_sub(reading)),
         }
     }
 
@@ -95,14 +97,14 @@ impl PartitionLimits {
         limiter.turns += 1;
         member.last_turn = limiter.turns;
         if let Some(rate) = self.limits.and_then(|limits| limits.rate) {
-            limiter.spend(rate, deliveries as u64, now);
+            limiter.bucket.spend(rate, deliveries as u64, now);
         }
     }
 
     /// Whoever has spent the last token wakes the others for the next one.
     #[inline]
     pub(super) fn next_token(&self, now: Instant) -> Option<Instant> {
-        self.membership.as_ref()?.limiter.borrow().next_token(self.limits?.rate?, now)
+        self.membership.as_ref()?.limiter.borrow().bucket.next_token(self.limits?.rate?, now)
     }
 
     /// Whether the queue has a limit, or has still to leave its limiter.
@@ -151,18 +153,27 @@ impl PartitionLimits {
         }
     }
 
+    /// The limiter of the keys, for a queue whose keys take turns.
+    pub(super) fn shared_keys(&mut self, cx: &mut Context, topic: &PartitionState, name: &QueueName) -> SharedKeys {
+        let member = self.membership.take().unwrap_or_else(|| self.join_limiter(cx, topic, name).into());
+        let limiter = member.limiter.borrow().keys.clone();
+        self.membership = Some(member);
+        SharedKeys { partition: self.queue, limiter }
+    }
+
     fn join_limiter(&mut self, cx: &mut Context, topic: &PartitionState, name: &QueueName) -> LimiterMembership {
         let topic_id = topic.part.as_ref().map_or(topic.toml.topic_id(), |part| part.topic.id);
         let key = (topic_id, String::from(name.escaped()));
         let limiter = cx.limiters.join(key.clone(), self.queue);
         if core::mem::take(&mut self.may_have_spent_tokens) {
-            limiter.borrow_mut().empty_bucket(cx.now());
+            limiter.borrow_mut().bucket.empty(cx.now());
+            limiter.borrow().keys.borrow_mut().empty_buckets(cx.now());
         }
         LimiterMembership { key, limiter, reported: Load::default(), last_turn: 0 }
     }
 }
 
-/// The settings. At least one is on.
+/// The settings. At least one is on, or the keys take turns and need the limiter for that.
 #[derive(Clone, Copy)]
 struct ConfiguredLimits {
     concurrency: Option<u64>,
@@ -175,7 +186,8 @@ impl ConfiguredLimits {
         let period_ms = settings.get_or_default(QueueSetting::RatePeriodMs);
         let rate = on(QueueSetting::Rate).map(|count| Rate::new(count, period_ms));
         let concurrency = on(QueueSetting::Concurrency);
-        (concurrency.is_some() || rate.is_some()).then_some(ConfiguredLimits { concurrency, rate })
+        let needs_limiter = concurrency.is_some() || rate.is_some() || KeyRules::of(settings).takes_turns;
+        needs_limiter.then_some(ConfiguredLimits { concurrency, rate })
     }
 }
 

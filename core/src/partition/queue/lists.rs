@@ -1,17 +1,19 @@
-//! QUEUES, PENDING, WAITING, CONSUMERS and DONE: what a queue tells of its jobs and its workers.
+//! QUEUES, PENDING, WAITING, CONSUMERS, DONE and BACKLOGS: what a queue tells of its jobs and its workers.
 
 use super::{Queue, dead_letters};
 use crate::api::{
-    ConsumerStatus, DeadLetterIds, DoneJob, JobCounts, JobInQueue, JobStage, PendingStatus, QueueContents,
-    QueueProgress, QueueStatus, WaitingKind, WaitingState,
+    ConsumerStatus, DeadLetterIds, DoneJob, JobCounts, JobInQueue, JobStage, KeyBacklog, KeyWait, PendingStatus,
+    QueueContents, QueueProgress, QueueStatus, WaitingKind, WaitingState,
 };
 use crate::budget::meter;
 use crate::context::Context;
+use crate::error::{Code, RequestError};
 use crate::format::cancellations::Cancellations;
 use crate::operation::{Caller, Consumer, Operation, WakeCondition};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
+use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -24,6 +26,9 @@ impl Queue {
         let (journal, backlog) = (self.log().status(), self.leases().backlog().counts(&cx.io, topic.log.start()));
         let status = self.leases().status(cx.now(), topic.log.start());
         let (mut ready, mut blocked, mut damaged) = (status.ready + backlog.ready, backlog.blocked, status.damaged);
+        let damaged_parked = self.look_ahead.damaged_parked(topic, &self.ledger);
+        let of_parked = if self.leases().backlog().rules().runs_one_at_a_time() { &mut blocked } else { &mut ready };
+        (*of_parked, damaged) = (*of_parked - damaged_parked, damaged + damaged_parked);
         if let Some(damage) = self.look_ahead.blocking_damage(topic, self.leases()) {
             damaged += damage.end.0 - damage.start.0;
             blocked += topic.log.message_counts().between(damage.end..topic.log.expected_stable().max(damage.end));
@@ -69,12 +74,19 @@ impl Queue {
         let mut status = self.status(cx, topic);
         cx.io.spend(status.reserved * meter::ENTRY);
         status.dead_letters = self.leases().died();
+        let limit_of_keys = || self.leases().backlog().turns()?.limit_of_all(cx.now());
         status.details = JobCounts {
             done: self.done.count(),
             failing: self.leases().failing(),
             hung: self.leases().still_running().told().count() as u64,
             stuck_workers: self.leases().still_running().stuck_workers(),
-            limited_by: self.limits.reached_limit(self.load(), cx.now()).filter(|_| status.ready > 0 && !status.paused),
+            keys: self.leases().backlog().waiting_keys(),
+            replaced: self.ledger.replaced(),
+            limited_by: self
+                .limits
+                .reached_limit(self.load(), cx.now())
+                .or_else(limit_of_keys)
+                .filter(|_| status.ready > 0 && !status.paused),
         };
         for run in self.leases().running(cx.now()) {
             status.longest_ms = status.longest_ms.max(run.ms);
@@ -133,8 +145,9 @@ impl Queue {
         (from, max): (Offset, u64),
     ) -> (Vec<(u64, WaitingState)>, Range<Offset>) {
         let (backlog, now_ms, start) = (self.leases().backlog(), cx.io.now().wall_ms, topic.log.start());
-        let entries = backlog.index().from(from.max(start).0).inspect(|_| _ = cx.io.spend(meter::ENTRY));
-        let seen = entries.filter_map(|entry| Some((entry.offset, backlog.state(&entry, now_ms)?)));
+        let states = backlog.states(from.max(start), now_ms, kind != WaitingKind::Scheduled);
+        let seen =
+            states.inspect(|_| _ = cx.io.spend(meter::ENTRY)).filter_map(|(offset, state)| Some((offset, state?)));
         let is_meant = |(_, state): &(u64, WaitingState)| {
             kind == WaitingKind::All
                 || (kind == WaitingKind::Scheduled) == matches!(state, WaitingState::Scheduled { .. })
@@ -152,7 +165,7 @@ impl Queue {
     /// What it knows of one job.
     pub(in crate::partition) fn locate(&self, cx: &Context, topic: &PartitionState, job: Offset) -> JobInQueue {
         let (backlog, cancellations) = (self.leases().backlog(), self.leases().cancellations());
-        let waiting = backlog.index().get(job.0).and_then(|entry| backlog.state(&entry, cx.io.now().wall_ms));
+        let waiting = backlog.state(job, cx.io.now().wall_ms);
         let pending = self.leases().list(job, (0, None), cx.now(), |consumer| self.callers.render(consumer)).next();
         let is_cancelled = cancellations.contains(job.0);
         let stage = match (pending.filter(|pending| pending.offset == job.0), waiting) {
@@ -160,10 +173,13 @@ impl Queue {
             (Some(_), _) if self.leases().may_be_deferred(job) && !is_cancelled => JobStage::Unseen,
             (Some(pending), _) if !is_cancelled => JobStage::Pending(pending),
             (_, Some(WaitingState::Scheduled { at_ms })) => JobStage::Scheduled { at_ms },
-            (_, Some(WaitingState::Blocked)) => JobStage::Blocked { behind: backlog.first_of_key(job).map(|it| it.0) },
+            (_, Some(WaitingState::Blocked)) => {
+                JobStage::Blocked { behind: backlog.first_of_key(backlog.key_of(job)).map(|it| it.0) }
+            }
             (_, Some(WaitingState::Ready)) => JobStage::Ready,
             _ if job >= self.leases().next() && !is_cancelled => JobStage::Unseen,
             _ if job.0 < self.toml().begins && !is_cancelled => JobStage::Skipped,
+            _ if backlog.index().notes().replaced.contains(job.0) => JobStage::Replaced,
             _ if let Some(done) = self.done.newest_first().find(|done| done.offset == job.0) => {
                 JobStage::Done(done.clone())
             }
@@ -182,6 +198,33 @@ impl Queue {
             }
         };
         JobInQueue { queue: self.name.escaped().into(), stage, is_paused: self.is_paused(topic) }
+    }
+
+    // ---- keys ----
+
+    /// What holds back the due jobs of the key with this hash.
+    pub(in crate::partition) fn wait_of_key(&self, cx: &Context, key: u64) -> KeyWait {
+        let backlog = self.leases().backlog();
+        let of_key = backlog.turns().and_then(|turns| turns.reached_limit(key, cx.now()));
+        KeyWait {
+            behind: backlog.first_of_key(key).map(|first| first.0),
+            limited_by: of_key.or_else(|| self.limits.reached_limit(self.load(), cx.now())),
+        }
+    }
+
+    /// The keys with the most due jobs, the largest first.
+    pub(in crate::partition) fn key_backlogs(&self, cx: &Context, max: u64) -> Result<Vec<KeyBacklog>, RequestError> {
+        if !self.leases().backlog().rules().reads_keys() {
+            let message = format!("work queue {} does not read the keys of its jobs; set fair=yes", self.name);
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        cx.io.spend(self.leases().held() * meter::ENTRY);
+        let running = self.leases().running_by_key();
+        let mut backlogs = self.leases().backlog().largest(&cx.io, max, cx.now());
+        for backlog in &mut backlogs {
+            backlog.running = running.get(&backlog.hash).copied().unwrap_or(0);
+        }
+        Ok(backlogs)
     }
 
     // ---- consumers ----
@@ -247,7 +290,7 @@ impl Queue {
     pub(in crate::partition) fn owes(&self, topic: &PartitionState, job: Offset) -> bool {
         let is_waiting = job >= self.leases().next()
             || self.leases().is_pending(job)
-            || self.leases().backlog().index().get(job.0).is_some();
+            || self.leases().backlog().index().has_any(job.0..job.0 + 1);
         let is_stored = (topic.log.start()..topic.log.next()).contains(&job);
         self.leases().is_taken(job) || (is_waiting && is_stored && !self.leases().cancellations().contains(job.0))
     }
@@ -262,7 +305,8 @@ impl Queue {
             self.leases().backlog().index().from(range.start.0).take_while(|entry| entry.offset < range.end.0);
         let counts = topic.log.message_counts().including_removed_from(range.start);
         let unseen = counts.between(self.leases().next().max(range.start)..range.end);
-        (pending.count() + backlog.filter(|entry| !entry.is_taken()).count()) as u64 + unseen
+        let parked = self.leases().backlog().parked().count_in(range.start.0..range.end.0);
+        (pending.count() + backlog.filter(|entry| !entry.is_taken()).count()) as u64 + parked + unseen
     }
 
     /// Whether none of these jobs can be delivered any more.
@@ -274,13 +318,14 @@ impl Queue {
     /// that it has passed, so it can say yes for an earlier job, or for an offset without a job.
     pub(in crate::partition) fn may_have_finished(&self, topic: &PartitionState, from: Offset) -> bool {
         let (first, floor) = (Offset(self.toml().begins).max(topic.log.start()), self.leases().floor());
-        let unfinished = self.leases().pending() + self.leases().backlog().index().len();
+        let backlog = self.leases().backlog();
+        let unfinished = self.leases().pending() + backlog.index().len() + backlog.parked().len();
         first.max(from) < floor || (first.max(from) < self.next() && self.next().above(floor) > unfinished)
     }
 
     /// Adds all messages that are not confirmed, up to the offset that it returns.
     pub(in crate::partition) fn unconfirmed(&self, live: &mut Vec<Offset>) -> Offset {
-        let mut backlog = self.leases().backlog().index().from(0).map(|entry| Offset(entry.offset));
+        let mut backlog = self.leases().backlog().states(Offset(0), 0, true).map(|(offset, _)| Offset(offset));
         live.extend(self.leases().offsets().chain(backlog.by_ref().take(PACKED_AROUND_MAX)));
         backlog.next().unwrap_or(self.next())
     }

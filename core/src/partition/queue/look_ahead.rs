@@ -1,18 +1,21 @@
 //! Reading ahead of the consumers, to fill the [backlog](super::backlog). Only the messages say when they are due, and what their
 //! keys are.
 //!
-//! A queue without an order looks ahead only where it knows of scheduled messages. Elsewhere it takes messages unseen, and
+//! A queue that goes by no keys looks ahead only where it knows of scheduled messages. Elsewhere it takes messages unseen, and
 //! `screening.rs` catches what must not be delivered.
 //!
 //! One record adds messages to the backlog and moves the queue past them. It takes effect only when the journal has it, and
 //! needs no force: if a crash loses it, the queue looks at these messages again.
 //!
-//! A queue with an order looks no further than a damaged message, because that can have any key (P15).
+//! A queue that needs keys looks no further than a damaged message, because that can have any key (P15).
 
+use super::backlog::{JobKind, Placement, SeenJob};
+use super::key_rules::KeyRules;
 use super::ledger::{LeaseTable, Ledger};
 use super::name::QueueName;
 use super::reads::DAMAGED_MS;
-use crate::api::Item;
+use super::refill::Refill;
+use super::seeing::{self, STEP_MESSAGES, SeenJobs};
 use crate::budget::memory::MemoryCategory;
 use crate::budget::meter;
 use crate::context::Context;
@@ -20,10 +23,8 @@ use crate::context::tasks::Tasks;
 use crate::effect::FieldValue;
 use crate::error::RequestError;
 use crate::format::backlog::BacklogEntry;
-use crate::io::{Io, LogKey, TaskId, TaskOwner};
-use crate::log::LogHandle;
+use crate::io::{LogKey, TaskId, TaskOwner};
 use crate::log::admit::JournalAppend;
-use crate::log::read::{self, ReadRequest};
 use crate::partition::topic::{PartitionState, report_damage};
 use crate::units::{Instant, Offset};
 use alloc::format;
@@ -31,12 +32,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-/// One step looks at so many messages, or bytes, or makes so many due.
-const STEP_MESSAGES: u64 = 1024;
-const STEP_BYTES: u64 = 1 << 20;
-/// It looks no further while so many messages are ready, or blocked (P13).
+/// It looks no further while so many messages are ready, or in a fair queue so many keys (P13).
 const READY_MAX: u64 = 1 << 13;
-const BLOCKED_MAX: u64 = 1 << 20;
 /// If it looks only for keys, it stops earlier: then what it has seen is still in the processor's caches when it is delivered.
 const READY_FOR_KEYS_MAX: u64 = 1 << 10;
 /// Timers follow the monotonic clock, and times of messages the wall clock. A step of that is noticed within this time.
@@ -48,22 +45,24 @@ const FIRST_PAUSE_MS: u64 = 100;
 ///
 /// Invariant: one step is under way at a time. Either one task reads, or what it has found waits for the journal.
 pub(super) struct LookAhead {
-    /// The queue has `order=key`, so it needs the key of every message.
-    is_ordered: bool,
     /// There may be scheduled messages below this offset.
     suspected: Offset,
     /// A CANCEL needs the messages below this offset in the backlog.
     needed: Offset,
-    tasks: Tasks<LookAheadResult>,
+    /// Each task returns the rules by which it has read.
+    tasks: Tasks<(KeyRules, SeenJobs)>,
     /// What waits for room in the journal.
-    found: LookAheadResult,
+    found: Vec<SeenJob>,
     is_disk_full: bool,
     /// The loss of scheduled messages below this offset was reported.
     reported: Offset,
     unreadable: Option<UnreadableMessages>,
+    /// With `debounce`: a RESERVE waits until the queue has seen the messages below this offset.
+    catching_up_to: Option<Offset>,
+    refill: Refill,
 }
 
-/// The messages at which a queue with an order has stopped to look.
+/// The messages at which a queue that needs keys has stopped to look.
 struct UnreadableMessages {
     offsets: Range<Offset>,
     error: RequestError,
@@ -71,37 +70,24 @@ struct UnreadableMessages {
     read_again: Instant,
 }
 
-#[derive(Default)]
-struct LookAheadResult {
-    entries: Vec<BacklogEntry>,
-    /// Those of them that are hidden, or for another queue.
-    foreign: Vec<Offset>,
-    /// The messages after them, if they are damaged and their keys are needed.
-    damaged: Option<(Range<Offset>, RequestError)>,
-}
-
-impl LookAheadResult {
-    fn is_empty(&self) -> bool {
-        self.entries.is_empty()
-    }
-}
-
 impl LookAhead {
     pub(super) fn new(journal: LogKey) -> LookAhead {
         LookAhead {
-            is_ordered: false,
             suspected: Offset(0),
             needed: Offset(0),
             tasks: Tasks::new(TaskOwner::Log(journal)),
-            found: LookAheadResult::default(),
+            found: Vec::new(),
             is_disk_full: false,
             reported: Offset(0),
             unreadable: None,
+            catching_up_to: None,
+            refill: Refill::new(journal),
         }
     }
 
-    pub(super) fn set_ordered(&mut self, is_ordered: bool) {
-        self.is_ordered = is_ordered;
+    /// The rules for keys have changed, so what waits for the journal has to be read again.
+    pub(super) fn forget_found(&mut self) {
+        (self.found, self.is_disk_full, self.unreadable) = (Vec::new(), false, None);
     }
 
     /// A scheduled message was taken unseen. There are probably more, so look at all below this offset.
@@ -119,7 +105,7 @@ impl LookAhead {
     }
 
     pub(super) fn is_reading(&self) -> bool {
-        !self.tasks.is_empty()
+        !self.tasks.is_empty() || self.refill.is_reading()
     }
 
     /// Whether what was found waits for the journal, which will take it soon.
@@ -129,26 +115,44 @@ impl LookAhead {
 
     /// Whether more messages will be in the backlog soon.
     pub(super) fn is_busy(&self) -> bool {
-        self.is_reading() || self.awaits_journal()
+        self.is_reading() || self.awaits_journal() || self.refill.is_busy()
+    }
+
+    /// Whether a RESERVE has to wait, because messages that it has not seen may replace those that are ready (P30).
+    /// Under a steady stream there are always some, so it waits only for those that were there when it began to.
+    #[inline]
+    pub(super) fn must_catch_up(&mut self, topic: &PartitionState, leases: &LeaseTable) -> bool {
+        let is_behind = leases.backlog().rules().debounce.is_some()
+            && self.is_busy()
+            && (leases.next() < *self.catching_up_to.get_or_insert(topic.log.stable())
+                || !leases.backlog().parked().is_empty());
+        self.catching_up_to.take_if(|_| !is_behind);
+        is_behind
+    }
+
+    /// How many parked messages are known to be damaged.
+    pub(super) fn damaged_parked(&self, topic: &PartitionState, ledger: &Ledger) -> u64 {
+        self.refill.damaged_jobs(ledger, topic.log.start())
     }
 
     /// Whether the backlog can't grow.
     pub(super) fn is_cramped(&self, cx: &Context, leases: &LeaseTable) -> bool {
-        let is_large = leases.backlog().index().len() >= cx.io.scaled(STEP_MESSAGES);
+        let is_large = leases.backlog().size() >= cx.io.scaled(STEP_MESSAGES);
         self.is_disk_full || (is_large && cx.memory.is_full(MemoryCategory::State))
     }
 
     /// The messages below this offset can be taken unseen.
     #[inline]
     pub(super) fn unseen_limit(&self, cx: &Context, topic: &PartitionState, leases: &LeaseTable) -> Offset {
-        // Without an order, a full disk or memory must not stop the consumers (P11).
-        let waits = self.must_look(topic, leases) && (self.is_ordered || !self.is_cramped(cx, leases));
+        // Unless it needs keys, a full disk or memory must not stop the consumers (P11).
+        let waits =
+            self.must_look(topic, leases) && (leases.backlog().rules().needs_keys() || !self.is_cramped(cx, leases));
         if waits { leases.next() } else { topic.log.stable() }
     }
 
     #[inline]
     fn must_look(&self, topic: &PartitionState, leases: &LeaseTable) -> bool {
-        self.is_ordered || self.expects_times(topic, leases)
+        leases.backlog().rules().reads_keys() || self.expects_times(topic, leases)
     }
 
     #[inline]
@@ -169,6 +173,8 @@ impl LookAhead {
         if ledger.leases().backlog().index().scheduled() > 0 {
             self.promote(cx, topic, ledger.leases_mut(), name);
         }
+        ledger.replace_outdated(cx);
+        self.refill(cx, topic, ledger, name);
         if self.must_look(topic, ledger.leases()) && !ledger.journal().is_behind() && ledger.is_open(cx) {
             ledger.pass_hidden(cx, topic);
         }
@@ -179,57 +185,83 @@ impl LookAhead {
             return;
         }
         let ready_max = if self.expects_times(topic, leases) { READY_MAX } else { READY_FOR_KEYS_MAX };
-        let is_enough = backlog.ready() >= cx.io.scaled(ready_max) || backlog.blocked() >= BLOCKED_MAX;
+        let is_enough = backlog.has_enough(cx.io.scaled(ready_max), cx.memory.is_tight(MemoryCategory::State));
         let is_pausing = self.unreadable(topic, leases).is_some_and(|it| cx.now() < it.read_again);
-        let is_idle = !self.is_reading() && self.found.is_empty() && !is_pausing;
+        let is_idle = self.tasks.is_empty() && self.found.is_empty() && !is_pausing;
         if is_idle && (!is_enough || next < self.needed) && !self.is_cramped(cx, leases) && ledger.is_open(cx) {
-            let offsets = next..topic.log.stable().min(next + cx.io.scaled(STEP_MESSAGES));
-            let (log, name, is_ordered) = (topic.log.clone(), name.unescaped(), self.is_ordered);
-            self.tasks.spawn(cx, topic.log.in_use(), |io| look(io, log, offsets, name, is_ordered));
+            let rules = *backlog.rules();
+            if rules.debounce.is_none() || ledger.may_use_key_notes(cx) {
+                let offsets = next..topic.log.stable().min(next + cx.io.scaled(STEP_MESSAGES));
+                let (log, name) = (topic.log.clone(), name.unescaped());
+                self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
+                    (rules, seeing::look(io, log, offsets, name, rules).await)
+                });
+            }
         }
+    }
+
+    /// Begins to read parked messages, if keys need them.
+    #[inline]
+    pub(super) fn refill(&mut self, cx: &mut Context, topic: &PartitionState, ledger: &mut Ledger, name: &QueueName) {
+        self.refill.advance(cx, topic, ledger, name);
     }
 
     /// Continues a task. Returns whether it was this one's, and has ended.
     pub(super) fn resume(&mut self, cx: &mut Context, ledger: &mut Ledger, task: TaskId) -> bool {
-        let Some(mut found) = self.tasks.resume(task) else { return false };
-        debug_assert!(!self.is_reading() && self.found.is_empty(), "one step is under way at a time");
-        match found.damaged.take() {
+        let Some((rules, seen)) = self.tasks.resume(task) else { return self.refill.resume(cx, ledger, task) };
+        debug_assert!(self.tasks.is_empty() && self.found.is_empty(), "one step is under way at a time");
+        if rules != *ledger.leases().backlog().rules() {
+            return true;
+        }
+        match seen.damaged {
             Some((offsets, error)) => self.pause_at_damage(cx, offsets, error),
             None => self.unreadable = None,
         }
-        self.found = found;
+        self.found = seen.jobs;
         self.record_found(cx, ledger);
         true
     }
 
-    /// Adds what was found to the backlog, if the journal has room. Returns false if nothing waited for that.
-    pub(super) fn record_found(&mut self, cx: &mut Context, ledger: &mut Ledger) -> bool {
+    /// Goes on with what has waited for room in the journal. Returns false if nothing has.
+    pub(super) fn journal_has_room(&mut self, cx: &mut Context, ledger: &mut Ledger) -> bool {
+        let has_waited = self.refill.journal_has_room() || !self.found.is_empty();
+        self.record_found(cx, ledger);
+        has_waited
+    }
+
+    /// Adds what was found to the backlog, if the journal has room.
+    fn record_found(&mut self, cx: &mut Context, ledger: &mut Ledger) {
         if self.found.is_empty() {
-            return false;
+            return;
         }
         // The queue may have moved meanwhile.
-        let LookAheadResult { mut entries, mut foreign, .. } = core::mem::take(&mut self.found);
-        let next = ledger.leases().next();
-        entries.retain(|entry| entry.offset >= next.0);
+        let (mut jobs, next) = (core::mem::take(&mut self.found), ledger.leases().next());
+        jobs.retain(|job| job.entry.offset >= next.0);
         self.is_disk_full = false;
-        if entries.first().is_some_and(|first| first.offset == next.0) && ledger.is_open(cx) {
-            let appended = ledger.defer(cx, &entries);
-            self.is_disk_full = appended == JournalAppend::Full;
-            if let JournalAppend::At(_) = appended {
-                foreign.retain(|offset| *offset >= next);
-                // After a reset the queue meets cancelled jobs again.
-                if next.0 < ledger.leases().cancellations().end() {
-                    let offsets = entries.iter().map(|entry| Offset(entry.offset));
-                    foreign.extend(offsets.filter(|offset| ledger.leases().cancellations().contains(offset.0)));
-                    foreign.sort_unstable();
-                    foreign.dedup();
-                }
-                ledger.discard(cx, &foreign);
-            } else {
-                self.found = LookAheadResult { entries, foreign, damaged: None };
+        if jobs.first().is_none_or(|first| first.entry.offset != next.0) || !ledger.is_open(cx) {
+            return;
+        }
+        // After a reset the queue meets cancelled jobs again.
+        let cancellations = ledger.leases().cancellations();
+        if next.0 < cancellations.end() {
+            for job in jobs.iter_mut().filter(|job| cancellations.contains(job.entry.offset)) {
+                *job = SeenJob { kind: JobKind::Foreign, ..seeing::unreadable(job.entry.offset) };
             }
         }
-        true
+        ledger.leases_mut().backlog_mut().size_windows(&cx.io, cx.memory.left(MemoryCategory::State));
+        let mut placement = ledger.leases().backlog().place_new(&jobs);
+        if !placement.notes.is_empty() && !ledger.may_use_key_notes(cx) {
+            placement = Placement::with_entries(&jobs);
+        }
+        let appended = ledger.defer_with_notes(cx, &placement.entries, &placement.notes);
+        self.is_disk_full = appended == JournalAppend::Full;
+        if let JournalAppend::At(_) = appended {
+            ledger.leases_mut().backlog_mut().placed_new(&placement);
+            let foreign = jobs.iter().filter(|job| job.kind == JobKind::Foreign);
+            ledger.discard(cx, &Vec::from_iter(foreign.map(|job| Offset(job.entry.offset))));
+        } else {
+            self.found = jobs;
+        }
     }
 
     // ---- scheduled messages ----
@@ -300,8 +332,10 @@ impl LookAhead {
             format!("the jobs {partition}{first}-{last}")
         };
         let message = format!(
-            "{}; work queue {} has order=key, so later jobs wait until you repair the topic or cancel {jobs}",
-            error.message, name
+            "{}; work queue {} has {}, so later jobs wait until you repair the topic or cancel {jobs}",
+            error.message,
+            name,
+            leases.backlog().rules().cause()
         );
         Err(RequestError { message, ..error.clone() })
     }
@@ -313,7 +347,8 @@ impl LookAhead {
         topic: &PartitionState,
         leases: &LeaseTable,
     ) -> Option<Instant> {
-        self.unreadable(topic, leases).map(|it| it.read_again).filter(|at| *at > cx.now())
+        let of_new = self.unreadable(topic, leases).map(|it| it.read_again);
+        of_new.into_iter().chain(self.refill.next_read_of_damage()).filter(|at| *at > cx.now()).min()
     }
 
     fn unreadable(&self, topic: &PartitionState, leases: &LeaseTable) -> Option<&UnreadableMessages> {
@@ -337,46 +372,4 @@ impl LookAhead {
 /// Other ready messages don't count: a CANCEL or a PROMOTE can have added any number, and they come later.
 fn has_room_for_due(cx: &Context, leases: &LeaseTable) -> bool {
     leases.backlog().ready_by_time() < 2 * cx.io.scaled(READY_MAX)
-}
-
-/// An entry for each of the first of these offsets. A message that is gone is ready, and without an order so is a
-/// damaged one: its delivery finds that out.
-async fn look(io: Io, log: LogHandle, offsets: Range<Offset>, queue: String, is_ordered: bool) -> LookAheadResult {
-    let Range { start: Offset(start), end: Offset(end) } = offsets;
-    let request =
-        || ReadRequest { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
-    let mut delivered = read::deliver(io.clone(), log.clone(), request()).await;
-    // Consumers need not hear of a single failed read.
-    if is_ordered && delivered.damage.is_some() {
-        delivered = read::deliver(io.clone(), log.clone(), request()).await;
-    }
-    let mut damaged = None;
-    let seen = match &delivered.damage {
-        Some(error) if is_ordered => {
-            let readable = read::next_readable(&io, &log, &delivered, end.max(log.stable().0)).await;
-            damaged = Some((Offset(delivered.next)..Offset(readable), error.clone()));
-            delivered.next
-        }
-        Some(_) => read::next_readable(&io, &log, &delivered, end).await,
-        // Its marker has become invisible since this began. An entry without its key would break the order.
-        None if delivered.is_undecided => delivered.next,
-        None => delivered.next.clamp(start + 1, end),
-    };
-    let mut entries: Vec<BacklogEntry> =
-        (start..seen).map(|offset| BacklogEntry { offset, due_ms: 0, key: 0 }).collect();
-    let mut foreign = Vec::new();
-    delivered.messages.for_each(|item| match item {
-        Item::Message { offset, message, .. } if message.only_queue().is_some_and(|only| only != queue.as_bytes()) => {
-            foreign.push(Offset(offset));
-        }
-        Item::Message { offset, message, .. } => {
-            entries[(offset - start) as usize] = BacklogEntry::of(offset, &message, is_ordered)
-        }
-        _ => {}
-    });
-    if !delivered.hidden.is_empty() {
-        foreign.extend((start..seen).filter(|offset| delivered.is_hidden(*offset)).map(Offset));
-        foreign.sort_unstable();
-    }
-    LookAheadResult { entries, foreign, damaged }
 }

@@ -5,9 +5,9 @@
 //! | file | type | what it has |
 //! |---|---|---|
 //! | `ledger/` | `Ledger` | the `LeaseTable` with the state of each job, and the `Journal` that stores it. Every job ends there |
-//! | `backlog.rs` | `Backlog` | the table's messages for later, and the order by key |
+//! | `backlog/` | `Backlog` | the table's messages for later, and their order, turns and debounce by key |
 //! | `overdue.rs`, `still_running.rs`, `run_times.rs` | | what the table knows of workers that are late or hang |
-//! | `look_ahead.rs` | `LookAhead` | the reads that fill the backlog |
+//! | `look_ahead.rs`, `refill.rs`, `seeing.rs` | `LookAhead`, `Refill` | the reads that fill the backlog |
 //! | `reads.rs` | `DeliveryReads` | the reads for consumers |
 //! | `screening.rs` | `Withheld` | what was read and must not be delivered |
 //! | `dead_letters.rs` | `DeadLetterMoves` | the jobs on their way to the dead-letter topic |
@@ -16,7 +16,7 @@
 //! | `callers.rs`, `named_consumers.rs` | `Callers`, `NamedConsumers` | who consumes |
 //! | `holds.rs` | `Holds` | the dead letters that a script is publishing again |
 //! | `done_jobs.rs` | `DoneJobs` | the latest confirmations |
-//! | `settings.rs`, `name.rs` | `StoredSettings`, `QueueName` | `queue.toml`, and the name |
+//! | `settings.rs`, `key_rules.rs`, `name.rs` | `StoredSettings`, `KeyRules`, `QueueName` | `queue.toml`, and the name |
 //!
 //! [`Queue`] connects these, for the events in this file and for the commands in the others:
 //!
@@ -27,7 +27,7 @@
 //! | `acknowledgements.rs` | the same for share groups |
 //! | `waiting.rs` | CANCEL and PROMOTE, and what retries need |
 //! | `reset.rs` | moves and resets |
-//! | `lists.rs` | QUEUES, PENDING, WAITING, CONSUMERS and DONE |
+//! | `lists.rs` | QUEUES, PENDING, WAITING, CONSUMERS, DONE and BACKLOGS |
 //! | `configure.rs` | CONFIGURE |
 
 mod acknowledgements;
@@ -38,6 +38,7 @@ mod dead_letters;
 mod delivery;
 mod done_jobs;
 mod holds;
+mod key_rules;
 mod leases;
 mod ledger;
 mod limits;
@@ -48,9 +49,11 @@ mod name;
 mod named_consumers;
 mod overdue;
 mod reads;
+mod refill;
 mod reset;
 mod run_times;
 mod screening;
+mod seeing;
 mod settings;
 mod still_running;
 mod waiting;
@@ -76,6 +79,7 @@ use crate::log::{Driver, LogHandle, LogProgress};
 use crate::operation::{Caller, Consumer, WakeCondition};
 use crate::units::{Instant, Offset};
 use alloc::string::String;
+use backlog::Turns;
 use callers::Callers;
 use dead_letters::DeadLetterMoves;
 use done_jobs::DoneJobs;
@@ -147,6 +151,7 @@ impl Queue {
             last_turn: 0,
         };
         queue.reconfigure(cx);
+        queue.apply_key_rules(cx, topic);
         queue.advance(cx, topic);
         queue
     }
@@ -270,7 +275,7 @@ impl Queue {
         if progress.has_free_space {
             self.ledger.flush(cx);
             topic.wake(cx, &WakeCondition::FreeSpace(self.key()));
-            if self.look_ahead.record_found(cx, &mut self.ledger) {
+            if self.look_ahead.journal_has_room(cx, &mut self.ledger) {
                 self.looked_ahead(cx, topic);
             }
         }
@@ -306,7 +311,8 @@ impl Queue {
 
     /// The start of the topic's log may have moved.
     pub(super) fn start_moved(&mut self, cx: &mut Context, topic: &PartitionState) {
-        if self.leases().offsets().next().is_some_and(|first| first < topic.log.start()) {
+        let first_parked = self.leases().backlog().parked().first().map(Offset);
+        if self.leases().offsets().next().into_iter().chain(first_parked).any(|first| first < topic.log.start()) {
             self.advance(cx, topic);
         }
     }
@@ -376,6 +382,7 @@ impl Queue {
             self.look_ahead.next_due(cx, self.leases(), self.timer),
             self.look_ahead.next_read_of_damage(cx, topic, self.leases()),
             self.limits.next_token(cx.now()),
+            self.leases().backlog().turns().and_then(Turns::next_change),
         ];
         let next = next.into_iter().flatten().min();
         let (at, timer) = (next.filter(|_| cx.is_serving()), Timer::Queue(self.key()));
@@ -386,9 +393,25 @@ impl Queue {
 
     /// Lets the consumers that wait, here or for a limit in another partition, look for a job.
     fn wake(&mut self, cx: &mut Context, topic: &PartitionState) {
+        if self.leases().backlog().rules().reads_keys() {
+            self.wake_keys(cx, topic);
+        }
         self.report_load(cx, topic);
         if topic.waiters.count(&WakeCondition::Message(self.key())) > 0 {
             cx.notify(Notice::Ready(self.key()));
+        }
+    }
+
+    /// Lets the keys go on that have waited for the last change, in all partitions.
+    fn wake_keys(&mut self, cx: &mut Context, topic: &PartitionState) {
+        self.look_ahead.refill(cx, topic, &mut self.ledger, &self.name);
+        self.ledger.leases_mut().settle_turns(cx.now());
+        let Some(turns) = self.ledger.leases().backlog().turns().filter(|_| cx.is_serving()) else { return };
+        for partition in turns.take_partitions_to_wake() {
+            cx.timers.set(cx.now(), Timer::Queue(partition));
+        }
+        if let Some(at) = turns.next_change() {
+            cx.timers.advance(&mut self.timer, at, Timer::Queue(self.ledger.log().key()));
         }
     }
 
@@ -428,7 +451,7 @@ impl Queue {
         let is_ready = self.leases().has_ready(limit, self.bounds(cx, topic, worker), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.
         let has_gap = limit < start && start < topic.log.stable();
-        (is_ready || has_gap) && cx.is_serving() && !self.is_paused(topic) && !self.ledger.awaits_reset()
+        (is_ready || has_gap) && cx.is_serving() && !self.is_paused(topic) && !self.ledger.awaits_force()
     }
 
     /// What to wait for, if it is reading messages that may be due.

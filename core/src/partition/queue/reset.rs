@@ -26,8 +26,9 @@ impl Queue {
         op: &Operation,
         to: Offset,
     ) -> HandlerResult {
-        if self.settings.is_ordered() {
-            let message = format!("work queue {} has order=key, and can't be moved; make a new one", self.name);
+        let rules = self.settings.key_rules();
+        if rules.needs_keys() {
+            let message = format!("work queue {} has {}, and can't be moved; make a new one", self.name, rules.cause());
             return Err(RequestError::new(Code::WrongKind, message));
         }
         if self.leases().dying().any(|(offset, _)| offset >= to) {
@@ -68,7 +69,7 @@ impl Queue {
         if validate_only {
             return Ok(HandlerOutcome::Done(Reply::Done));
         }
-        let at = match self.ledger.reset(cx, topic, to, self.settings.is_ordered()) {
+        let at = match self.ledger.reset(cx, topic, to) {
             JournalAppend::At(at) => at,
             JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
             JournalAppend::Full => return Err(self.no_space_for_move()),

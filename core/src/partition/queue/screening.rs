@@ -24,7 +24,7 @@ const BUSY_MS: u64 = 2;
 pub(super) struct Withheld {
     /// These are for another queue, or were cancelled.
     foreign: Vec<Offset>,
-    /// These are scheduled for a later time.
+    /// These are scheduled for a later time, or were read before the queue needed their keys.
     early: Vec<BacklogEntry>,
     /// These are older than `expire-ms`.
     old: Vec<Offset>,
@@ -42,7 +42,7 @@ impl Withheld {
     ) -> Withheld {
         let (name, now_ms) = (name.unescaped(), cx.io.now().wall_ms);
         let oldest_ms = settings.expire_ms().map_or(i64::MIN, |ms| now_ms.saturating_sub_unsigned(ms));
-        let mut withheld = Withheld::default();
+        let (mut withheld, rules) = (Withheld::default(), leases.backlog().rules());
         messages.for_each(|item| {
             let Item::Message { offset, message, deliveries } = item else { return };
             let (offset, due_ms) = (Offset(offset), message.due_ms());
@@ -55,7 +55,11 @@ impl Withheld {
                 && due_ms.is_some_and(|due_ms| due_ms > now_ms)
                 && !leases.is_promoted(offset)
             {
-                withheld.early.push(BacklogEntry::of(offset.0, &message, settings.is_ordered()));
+                withheld.early.push(BacklogEntry::of(offset.0, &message, rules.reads_keys()));
+            } else if deliveries == Some(1) && message.key.is_some() && leases.backlog().has_skipped_key(offset) {
+                let entry = BacklogEntry::of(offset.0, &message, true);
+                let due_ms = if leases.is_promoted(offset) { BacklogEntry::PROMOTED } else { entry.due_ms };
+                withheld.early.push(BacklogEntry { due_ms, ..entry });
             } else if due_ms.unwrap_or(message.timestamp_ms) < oldest_ms {
                 withheld.old.push(offset);
             }

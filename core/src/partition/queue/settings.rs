@@ -1,5 +1,6 @@
 //! The settings of a work queue. They are stored in `queue.toml`, so a queue never exists without them.
 
+use super::key_rules::KeyRules;
 use super::ledger::Backoff;
 use crate::context::Context;
 use crate::context::tasks::Tasks;
@@ -33,10 +34,8 @@ impl StoredSettings {
         &self.toml
     }
 
-    /// Whether the queue has `order=key`: messages of one key are delivered one after the other.
-    #[inline]
-    pub(in crate::partition) fn is_ordered(&self) -> bool {
-        self.toml.queue.get(QueueSetting::Order) == Some(1)
+    pub(in crate::partition) fn key_rules(&self) -> KeyRules {
+        KeyRules::of(&self.toml.queue)
     }
 
     /// How often a message is delivered before it becomes a dead letter. `None`: there is no limit.
@@ -89,6 +88,8 @@ impl StoredSettings {
         all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, None)));
         all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
         all.set(QueueSetting::RetryMaxMs, Some(backoff.longest_ms));
+        all.set(QueueSetting::Fair, Some(self.key_rules().takes_turns.into()));
+        all.set(QueueSetting::DebounceMs, self.toml.queue.get(QueueSetting::DebounceMs));
         all
     }
 
@@ -138,12 +139,13 @@ impl StoredSettings {
 
 /// Those of the settings in effect that the reply to this caller's CONFIGURE lists.
 pub(super) fn listed_for(caller: &Caller, mut all: QueueSettings) -> QueueSettings {
-    let has_rate = all.get_or_default(QueueSetting::Rate) > 0;
     for row in &QUEUE_SETTINGS[QueueSetting::TimeoutMs as usize..] {
         let is_listed = match row.setting {
             // Setting the lease sets it too.
             QueueSetting::RedisLease => caller.usage().wants_job_details,
-            QueueSetting::RatePeriodMs if has_rate => true,
+            QueueSetting::RatePeriodMs if all.get(QueueSetting::Rate).is_some() => true,
+            QueueSetting::KeyRatePeriodMs if all.get(QueueSetting::KeyRate).is_some() => true,
+            QueueSetting::DebounceMs => true,
             _ => all.get_or_default(row.setting) != row.default,
         };
         if !is_listed {
@@ -162,23 +164,29 @@ pub(in crate::partition) fn check_settings(
     let (lease_ms_max, delay_ms_max) = (cx.config.lease_ms_max, cx.config.delay_ms_max);
     let is_over = |setting, max| settings.get(setting).is_some_and(|value| value > max);
     let first_over = |these: [QueueSetting; 2], max| these.into_iter().find(|setting| is_over(*setting, max));
-    let (setting, what) =
-        if settings.get(QueueSetting::LeaseMs) == Some(0) || is_over(QueueSetting::LeaseMs, lease_ms_max) {
-            (QueueSetting::LeaseMs, format!("lease-ms must be 1 to {lease_ms_max} (--max-lease)"))
-        } else if let Some(setting) = first_over([QueueSetting::RetryMs, QueueSetting::RetryMaxMs], delay_ms_max) {
-            (setting, format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)"))
-        } else if settings.get(QueueSetting::RatePeriodMs) == Some(0) {
-            (QueueSetting::RatePeriodMs, "rate-period-ms must be at least 1".into())
-        } else if is_over(QueueSetting::Order, 0) && topic.priority().is_some() {
-            (QueueSetting::Order, "the topic has priorities, which would break order=key".into())
-        } else if layout::is_of_dead_letters(&topic.name)
-            && let Some(setting) = first_over([QueueSetting::MaxDeliveries, QueueSetting::ExpireMs], 0)
-        {
-            let name = &topic.name;
-            (setting, format!("topic {name} has dead letters, so its queues can't have max-deliveries or expire-ms"))
-        } else {
-            return Ok(());
-        };
+    let periods = [QueueSetting::RatePeriodMs, QueueSetting::KeyRatePeriodMs];
+    let (setting, what) = if settings.get(QueueSetting::LeaseMs) == Some(0)
+        || is_over(QueueSetting::LeaseMs, lease_ms_max)
+    {
+        (QueueSetting::LeaseMs, format!("lease-ms must be 1 to {lease_ms_max} (--max-lease)"))
+    } else if let Some(setting) = first_over([QueueSetting::RetryMs, QueueSetting::RetryMaxMs], delay_ms_max) {
+        (setting, format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)"))
+    } else if let Some(period) = periods.into_iter().find(|period| settings.get(*period) == Some(0)) {
+        (period, format!("{} must be at least 1", period.definition().name))
+    } else if let Some(setting) = first_over([QueueSetting::DebounceMs, QueueSetting::DebounceMaxMs], delay_ms_max) {
+        (setting, format!("debounce-ms and debounce-max-ms must be at most {delay_ms_max} (--max-delay)"))
+    } else if is_over(QueueSetting::Order, 0) && topic.priority().is_some() {
+        (QueueSetting::Order, "the topic has priorities, which would break order=key".into())
+    } else if settings.get(QueueSetting::DebounceMs).is_some() && topic.priority().is_some() {
+        (QueueSetting::DebounceMs, "the topic has priorities, so debounce can't tell the latest job of a key".into())
+    } else if layout::is_of_dead_letters(&topic.name)
+        && let Some(setting) = first_over([QueueSetting::MaxDeliveries, QueueSetting::ExpireMs], 0)
+    {
+        let name = &topic.name;
+        (setting, format!("topic {name} has dead letters, so its queues can't have max-deliveries or expire-ms"))
+    } else {
+        return Ok(());
+    };
     let code = ErrorKind::BadQueueSetting(QUEUE_SETTINGS[setting as usize].name);
     Err(RequestError::new(code, format!("{what}; nothing was changed")))
 }
@@ -186,11 +194,17 @@ pub(in crate::partition) fn check_settings(
 /// Fails if a request names a setting that would have no effect in the `resulting` settings. Its default is accepted,
 /// because a client may send back all that it was shown.
 pub(in crate::partition) fn check_effect(named: &QueueSettings, resulting: &QueueSettings) -> Result<(), RequestError> {
-    let dependencies =
-        [(QueueSetting::RetryMaxMs, QueueSetting::RetryMs), (QueueSetting::RatePeriodMs, QueueSetting::Rate)];
+    let dependencies = [
+        (QueueSetting::RetryMaxMs, QueueSetting::RetryMs),
+        (QueueSetting::RatePeriodMs, QueueSetting::Rate),
+        (QueueSetting::KeyRatePeriodMs, QueueSetting::KeyRate),
+        (QueueSetting::DebounceMaxMs, QueueSetting::DebounceMs),
+    ];
     for (setting, needed) in dependencies {
         let is_named = named.get_or_default(setting) != QueueSettings::NONE.get_or_default(setting);
-        if is_named && resulting.get_or_default(needed) == 0 {
+        // A debounce of 0 is on.
+        let is_needed_off = resulting.get(needed).is_none_or(|value| value == 0 && needed != QueueSetting::DebounceMs);
+        if is_named && is_needed_off {
             let [name, needed] = [setting, needed].map(|setting| QUEUE_SETTINGS[setting as usize].name);
             let message = format!("{name} has no effect without {needed}; set both, or neither; nothing was changed");
             return Err(RequestError::new(ErrorKind::BadQueueSetting(name), message));
@@ -205,5 +219,42 @@ pub(in crate::partition) fn check_effect(named: &QueueSettings, resulting: &Queu
         );
         return Err(RequestError::new(ErrorKind::BadQueueSetting("retry-max-ms"), message));
     }
-    Ok(())
+    match conflict_of_keys(resulting) {
+        Some((setting, what)) => {
+            let code = ErrorKind::BadQueueSetting(setting.definition().name);
+            Err(RequestError::new(code, format!("{what}; nothing was changed")))
+        }
+        None => Ok(()),
+    }
+}
+
+/// A setting for keys that has no meaning beside the others, and why.
+fn conflict_of_keys(settings: &QueueSettings) -> Option<(QueueSetting, &'static str)> {
+    let rules = KeyRules::of(settings);
+    if rules.limits.are_set() && settings.get(QueueSetting::Fair) == Some(0) {
+        return Some((QueueSetting::Fair, "key-concurrency and key-rate need turns; set fair to yes, or them to off"));
+    }
+    if rules.limits.concurrency.is_some() && rules.runs_one_at_a_time() {
+        let what = "with order=key or debounce one job of a key runs at a time, so key-concurrency must be off";
+        return Some((QueueSetting::KeyConcurrency, what));
+    }
+    let debounce = rules.debounce?;
+    let expire_ms = settings.get_or_default(QueueSetting::ExpireMs);
+    if rules.is_ordered {
+        Some((QueueSetting::DebounceMs, "order=key runs every job of a key, and debounce only the latest; choose one"))
+    } else if debounce.quiet_ms == 0 && debounce.max_ms.is_some() {
+        Some((
+            QueueSetting::DebounceMaxMs,
+            "with debounce-ms=0 no job waits for a time, so debounce-max-ms must be off",
+        ))
+    } else if debounce.max_ms.is_some_and(|max_ms| max_ms < debounce.quiet_ms) {
+        Some((
+            QueueSetting::DebounceMaxMs,
+            "debounce-max-ms must be at least debounce-ms; raise the one, or lower the other",
+        ))
+    } else if (1..=debounce.quiet_ms).contains(&expire_ms) {
+        Some((QueueSetting::ExpireMs, "every job would expire while it waits; make expire-ms longer than debounce-ms"))
+    } else {
+        None
+    }
 }

@@ -2,9 +2,9 @@
 //! formatted on the stack.
 
 use crate::api::{
-    DoneJob, GroupStatus, Item, JobCounts, JobState, JobStep, LEVELS, Level, PartitionLabel, PartitionList,
-    PendingState, PendingStatus, QueueStatus, Reply, RunTime, ScheduleView, SettingValue, TopicStatus, WaitingState,
-    percent,
+    DoneJob, GroupStatus, Item, JobCounts, JobState, JobStep, KeyBacklog, LEVELS, Level, PartitionLabel, PartitionList,
+    PendingState, PendingStatus, QueueLimit, QueueStatus, Reply, RunTime, ScheduleView, SettingValue, TopicStatus,
+    WaitingState, percent,
 };
 use crate::error::{ErrorKind, RequestError};
 use crate::format::layout;
@@ -121,6 +121,7 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
             }
             return encode_end(out, jobs.len() as u64);
         }
+        Reply::KeyBacklogs(keys) => return key_backlogs(out, keys),
         Reply::IdTexts(texts) => {
             for (offset, text) in texts {
                 number(out, "ID ", *offset);
@@ -284,12 +285,11 @@ pub fn encode_queues(out: &mut Vec<u8>, queues: &[QueueStatus]) {
         let waiting = [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)];
         counts_above_zero(out, waiting);
         counts_above_zero(out, [(" longestMs=", queue.longest_ms), (" slow=", queue.slow)]);
-        let JobCounts { done, failing, hung, stuck_workers, limited_by } = queue.details;
+        let JobCounts { done, failing, hung, stuck_workers, keys, replaced, limited_by } = queue.details;
         counts_above_zero(out, [(" done=", done), (" failing=", failing)]);
         counts_above_zero(out, [(" hung=", hung), (" stuckWorkers=", stuck_workers)]);
-        if let Some(limit) = limited_by {
-            text(out, " limitedBy=", limit.as_str());
-        }
+        counts_above_zero(out, [(" keys=", keys), (" replaced=", replaced)]);
+        limit(out, limited_by);
         out.push(b'\n');
     }
     encode_end(out, queues.len() as u64);
@@ -328,6 +328,7 @@ fn job_steps(out: &mut Vec<u8>, steps: &[JobStep], with_details: bool) {
         job_details(out, &step.state);
         if with_details {
             id_text(out, step.id_text.as_deref());
+            limit(out, step.limited_by);
             if let JobState::Done(Some(job)) = &step.state {
                 done_fields(out, job);
             }
@@ -338,6 +339,26 @@ fn job_steps(out: &mut Vec<u8>, steps: &[JobStep], with_details: bool) {
         out.push(b'\n');
     }
     encode_end(out, steps.len() as u64);
+}
+
+fn key_backlogs(out: &mut Vec<u8>, keys: &[KeyBacklog]) {
+    for backlog in keys {
+        number(out, "KEY waiting=", backlog.waiting);
+        number(out, " running=", backlog.running);
+        limit(out, backlog.limited_by);
+        if let Some(key) = &backlog.key {
+            text(out, " key=", "");
+            percent::encode(out, key);
+        }
+        out.push(b'\n');
+    }
+    encode_end(out, keys.len() as u64);
+}
+
+fn limit(out: &mut Vec<u8>, limited_by: Option<QueueLimit>) {
+    if let Some(limit) = limited_by {
+        text(out, " limitedBy=", limit.as_str());
+    }
 }
 
 fn job_details(out: &mut Vec<u8>, state: &JobState) {

@@ -1,4 +1,4 @@
-//! Reads JOB and IDS.
+//! Reads JOB, IDS and BACKLOGS.
 
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number, parse_position};
@@ -7,17 +7,32 @@ use crate::format::producers::{Id, is_of_text};
 use crate::scripts::job_ids::OFFSETS_MAX;
 use crate::scripts::job_search::JobFilter;
 use crate::scripts::job_story::{JobName, JobQuery};
+use crate::scripts::key_backlogs::KEYS_MAX;
 use alloc::vec::Vec;
 
-pub(super) static VERBS: [Verb; 2] = [
+pub(super) static VERBS: [Verb; 3] = [
     Verb { name: "JOB", usage: "JOB [@topic] id=<id>|[<partition>:]<offset> [key=<key>] [id=<id>]" },
     Verb { name: "IDS", usage: "IDS [@topic] <offset>…" },
+    Verb { name: "BACKLOGS", usage: "BACKLOGS [@topic] <group> <max>" },
 ];
 
 /// `None`: it is another verb.
 pub(in crate::wire) fn read(name: &[u8], rest: &[u8]) -> Option<Result<JobQuery, RequestError>> {
     let words = Words::new(VERBS.iter().find(|verb| verb.is(name))?, rest);
-    Some(if words.verb.name == "IDS" { id_texts(words) } else { query(words) })
+    Some(match words.verb.name {
+        "IDS" => id_texts(words),
+        "BACKLOGS" => key_backlogs(words),
+        _ => query(words),
+    })
+}
+
+fn key_backlogs(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
+    let (topic, queue, max) = (words.topic()?, words.group()?, words.positive("the number of keys")?);
+    if max > KEYS_MAX {
+        return Err(words.wrong(format_args!("it lists at most {KEYS_MAX} keys")));
+    }
+    words.end()?;
+    Ok(JobQuery { topic, job: JobName::KeysOf { queue, max } })
 }
 
 fn id_texts(mut words: Words<'_>) -> Result<JobQuery, RequestError> {

@@ -66,7 +66,7 @@ static VERBS: [(Verb, ReadWords); 51] = [
         let (topic, group, only_compares) = (words.topic()?, words.group()?, words.takes("expect"));
         let change = words.queue_change()?;
         if only_compares {
-            return Ok(command::Expect { topic, group, settings: Box::new(change.apply(QueueSettings::NONE)) }.into());
+            return Ok(command::Expect { topic, group, settings: Box::new(change) }.into());
         }
         Ok(command::Configure { topic, group, change: Box::new(change) }.into())
     }),
@@ -123,9 +123,13 @@ static VERBS: [(Verb, ReadWords); 51] = [
         let (delay_ms, error) = (Some(delay_ms).filter(|ms| *ms > 0), error.filter(|error| !error.is_empty()));
         Ok(command::Abort { topic, group, offset, delay_ms, error }.into())
     }),
-    (Verb { name: "RELEASE", usage: "RELEASE [@topic] <group> <offset> [<delay ms>]" }, |words| {
+    (Verb { name: "RELEASE", usage: "RELEASE [@topic] <group> <offset> [<delay ms> [pause-key]]" }, |words| {
         let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);
-        Ok(command::Release { topic, group, offset, delay_ms: words.number_or("the delay in ms", 0)? }.into())
+        let (delay_ms, pauses_key) = (words.number_or("the delay in ms", 0)?, words.takes("pause-key"));
+        if pauses_key && delay_ms == 0 {
+            return Err(words.wrong(format_args!("a key is paused for the delay, so that must be at least 1")));
+        }
+        Ok(command::Release { topic, group, offset, delay_ms, pauses_key }.into())
     }),
     (Verb { name: "REJECT", usage: "REJECT [@topic] <group> <offset> [reason=<text>]" }, |words| {
         let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);

@@ -143,7 +143,7 @@ impl<'a> Words<'a> {
                 self.wrong(format_args!("{} is no setting; there are {}", quoted(name.as_bytes()), names.join(", ")))
             })?;
             let value = match value {
-                "default" => None,
+                value if row.is_unset_by(value) => None,
                 value => Some(row.parse(value).map_err(|_| {
                     let reason = row.parse(&quoted(value.as_bytes()).to_string()).unwrap_err();
                     self.wrong(format_args!("{name} {reason}"))

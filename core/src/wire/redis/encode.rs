@@ -173,6 +173,7 @@ impl Dialect {
             Reply::Queues(_)
             | Reply::Pending(_)
             | Reply::JobSteps(_)
+            | Reply::KeyBacklogs(_)
             | Reply::DoneJobs(_)
             | Reply::IdTexts(_)
             | Reply::Schedules(_)

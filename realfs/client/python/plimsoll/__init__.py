@@ -21,9 +21,10 @@ from ._errors import (
     PlimsollError,
     Refused,
     Reject,
+    RetryLater,
     Unpublished,
 )
-from ._jobs import DoneJob, JobStep, Pending, Waiting
+from ._jobs import DoneJob, JobStep, KeyBacklog, Pending, Waiting
 from ._kafka_transactions import KafkaTransaction, KafkaTransactionPartition
 from ._position import Position
 from ._protocol import Gap, Level, Message, Publication, Published
@@ -46,6 +47,7 @@ __all__ = [
     "JobStep",
     "KafkaTransaction",
     "KafkaTransactionPartition",
+    "KeyBacklog",
     "Level",
     "LevelNotReached",
     "Message",
@@ -56,6 +58,7 @@ __all__ = [
     "Published",
     "Refused",
     "Reject",
+    "RetryLater",
     "Schedule",
     "Transaction",
     "Unpublished",

@@ -8,6 +8,7 @@ from types import TracebackType
 from typing import Literal, TypeVar
 
 from . import _job_ids as job_ids
+from . import _jobs as jobs
 from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _queues as queues
@@ -15,7 +16,7 @@ from . import _requests as requests
 from . import _schedules as schedules
 from ._arguments import OMITTED, Omitted
 from ._base import BaseClient
-from ._jobs import DoneJob, Job, JobName, JobStep, Page, Pending, Selection, Waiting
+from ._jobs import DoneJob, Job, JobName, JobStep, KeyBacklog, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import AsyncOutcomes
 from ._position import Location, Position
@@ -177,6 +178,12 @@ class AsyncClient(BaseClient[TaskDriver]):
         """
         return await self._ask(requests.abort(topic, queue, offset, delay_ms, reason))
 
+    async def release(
+        self, queue: str, offset: Location, *, topic: str | None = None, delay_ms: int = 0, pause_key: bool = False
+    ) -> None:
+        """As `Client.release`."""
+        return await self._ask(requests.release(topic, queue, offset, delay_ms, pause_key))
+
     async def reject(
         self, queue: str, offset: Location, *, topic: str | None = None, reason: str | None = None
     ) -> None:
@@ -241,6 +248,10 @@ class AsyncClient(BaseClient[TaskDriver]):
         """As `Client.pending`."""
         page = Page(after, max)
         return await self._with_ids(topic, partitions.pending(self._engine, topic, queue, page))
+
+    async def backlogs(self, queue: str, *, topic: str | None = None, max: int = 20) -> list[KeyBacklog]:
+        """As `Client.backlogs`."""
+        return await self._ask(jobs.backlogs(topic, queue, max))
 
     async def done(self, queue: str, *, topic: str | None = None, max: int = 100) -> list[DoneJob]:
         """As `Client.done`."""

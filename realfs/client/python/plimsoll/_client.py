@@ -8,6 +8,7 @@ from types import TracebackType
 from typing import Literal, TypeVar
 
 from . import _job_ids as job_ids
+from . import _jobs as jobs
 from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _queues as queues
@@ -15,7 +16,7 @@ from . import _requests as requests
 from . import _schedules as schedules
 from ._arguments import OMITTED, Omitted
 from ._base import BaseClient
-from ._jobs import DoneJob, Job, JobName, JobStep, Page, Pending, Selection, Waiting
+from ._jobs import DoneJob, Job, JobName, JobStep, KeyBacklog, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import Outcomes
 from ._position import Location, Position
@@ -269,6 +270,15 @@ class Client(BaseClient[ThreadDriver]):
         """
         return self._ask(requests.abort(topic, queue, offset, delay_ms, reason))
 
+    def release(
+        self, queue: str, offset: Location, *, topic: str | None = None, delay_ms: int = 0, pause_key: bool = False
+    ) -> None:
+        """Gives a reserved message back without using up a delivery. It can be reserved again after the delay.
+
+        With `pause_key`, no other job of its key begins during the delay either. For that the queue must be fair.
+        """
+        return self._ask(requests.release(topic, queue, offset, delay_ms, pause_key))
+
     def reject(
         self, queue: str, offset: Location, *, topic: str | None = None, reason: str | None = None
     ) -> None:
@@ -347,6 +357,10 @@ class Client(BaseClient[ThreadDriver]):
         """As `scheduled`, for the messages that were delivered and are not confirmed."""
         page = Page(after, max)
         return self._with_ids(topic, partitions.pending(self._engine, topic, queue, page))
+
+    def backlogs(self, queue: str, *, topic: str | None = None, max: int = 20) -> list[KeyBacklog]:
+        """The keys with the most waiting jobs, the largest first. The queue must be fair, or have an order or a debounce."""
+        return self._ask(jobs.backlogs(topic, queue, max))
 
     def done(self, queue: str, *, topic: str | None = None, max: int = 100) -> list[DoneJob]:
         """The latest jobs that a work queue has confirmed, the newest first. The broker forgets them at a restart."""

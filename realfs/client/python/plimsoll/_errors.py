@@ -21,6 +21,22 @@ class Reject(Exception):
     """A worker's handler raises this to fail its job for good. The job becomes a dead letter without retries."""
 
 
+class RetryLater(Exception):
+    """A worker's handler raises this if it can't do its job now. The job comes again after the delay, and this delivery does not count.
+
+    With `pause_key`, no other job of its key begins during the delay either. For that the queue must be fair.
+    """
+
+    def __init__(self, delay_ms: int, *, pause_key: bool = False) -> None:
+        if not isinstance(delay_ms, int) or isinstance(delay_ms, bool):
+            raise TypeError(f"delay_ms must be an int of milliseconds, not {delay_ms!r}")
+        if delay_ms < 1:
+            raise ValueError(f"delay_ms must be at least 1, not {delay_ms}")
+        super().__init__(delay_ms)
+        self.delay_ms = delay_ms
+        self.pause_key = pause_key
+
+
 class CannotConnect(PlimsollError):
     """No connection could be made. Nothing was sent."""
 

@@ -41,7 +41,7 @@ class Held:
                     del fetched[log]
         elif verb in (b"RESERVE", b"CLAIM"):
             reserved += sum(isinstance(found, Message) for found in result)
-        elif verb in (b"CONFIRM", b"ABORT"):
+        elif verb in (b"CONFIRM", b"ABORT", b"RELEASE"):
             reserved -= len(target.offsets)
         elif verb == b"DELETE":
             return

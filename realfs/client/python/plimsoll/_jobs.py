@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Generator, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
-from urllib.parse import quote_from_bytes
+from urllib.parse import quote_from_bytes, unquote_to_bytes
 
 from . import _arguments as check
 from ._arguments import Omitted
@@ -87,7 +87,7 @@ class JobStep:
     position: Position
     queue: str
     state: str
-    """`scheduled`, `blocked`, `ready`, `running`, `retrying`, `done`, `cancelled`, `failed`, `skipped` or `unknown`."""
+    """`scheduled`, `blocked`, `ready`, `running`, `retrying`, `done`, `cancelled`, `replaced`, `failed`, `skipped` or `unknown`."""
     is_paused: bool
     """Whether the queue is paused."""
     time_ms: int | None
@@ -115,6 +115,20 @@ class JobStep:
     """As in `Message`."""
     ran_ms: int | None = field(default=None, compare=False)
     """If it is among the latest that are done: how long its last delivery took."""
+    limited_by: str | None = field(default=None, compare=False)
+    """If it is ready: the limit for which it waits, such as `key-rate`."""
+
+
+@dataclass(frozen=True)
+class KeyBacklog:
+    """A key of a work queue with its due jobs, in all partitions."""
+
+    key: bytes | None
+    """`None`: the jobs without a key."""
+    waiting: int
+    running: int
+    limited_by: str | None
+    """Why no further job of it may begin now: `key-concurrency`, `key-rate` or `key-pause`."""
 
 
 class FailedJob(Message):
@@ -170,6 +184,10 @@ def pending(topic: str | None, queue: str, first: int, max: int) -> Request[list
 
 def done(topic: str | None, queue: str, max: int) -> Request[list[DoneJob]]:
     return ask_list("DONE", topic, [_queue(queue), check.integer("max", max)], "DONE ", _done)
+
+
+def backlogs(topic: str | None, queue: str, max: int) -> Request[list[KeyBacklog]]:
+    return ask_list("BACKLOGS", topic, [_queue(queue), check.integer("max", max)], "KEY ", _backlog)
 
 
 def id_texts(log: str | None, offsets: Sequence[int]) -> Request[list[tuple[int, str]]]:
@@ -312,6 +330,12 @@ def _searched(text: str) -> Searched:
     return Searched(next=int(found["next"]), left=int(found["left"]), found=jobs, retries=retries)
 
 
+def _backlog(text: str) -> KeyBacklog:
+    found = dict(word.split("=", 1) for word in text.split(" "))
+    key = unquote_to_bytes(found["key"]) if "key" in found else None
+    return KeyBacklog(key, int(found["waiting"]), int(found["running"]), found.get("limitedBy"))
+
+
 def _step(text: str) -> JobStep:
     found = fields(text)
     partition, retry = int(found["partition"]), _number(found.get("retry"))
@@ -334,4 +358,5 @@ def _step(text: str) -> JobStep:
         behind=Position(partition, int(found["behind"])) if "behind" in found else None,
         id_text=found.get("idText"),
         ran_ms=_number(found.get("ranMs")),
+        limited_by=found.get("limitedBy"),
     )

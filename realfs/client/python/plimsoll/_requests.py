@@ -34,6 +34,8 @@ AMBIGUOUS_ZEROS = {
     "max-deliveries": 'must be 1 to deliver a job only once, or "off" to retry it for ever',
     "rate": 'must be at least 1, or "off" for no limit',
     "concurrency": 'must be at least 1, or "off" for no limit',
+    "key-rate": 'must be at least 1, or "off" for no limit',
+    "key-concurrency": 'must be at least 1, or "off" for no limit',
 }
 """For these settings 0 looks like "none", and would mean "no limit"."""
 Lease = Union[int, Literal["default"]]
@@ -190,6 +192,11 @@ def confirm(
 def abort(topic: str | None, queue: str, offset: Location, delay_ms: int, reason: str | None = None) -> Request[None]:
     words = [integer("delay_ms", delay_ms), *_reason(reason)]
     return _ask_about("ABORT", _group(topic, queue), locate(offset), words, "ABORTED ", lambda _: None)
+
+
+def release(topic: str | None, queue: str, offset: Location, delay_ms: int, pause_key: bool) -> Request[None]:
+    words = [integer("delay_ms", delay_ms), *(["pause-key"] if pause_key else [])]
+    return _ask_about("RELEASE", _group(topic, queue), locate(offset), words, "ABORTED ", lambda _: None)
 
 
 def reject(topic: str | None, queue: str, offset: Location, reason: str | None) -> Request[None]:

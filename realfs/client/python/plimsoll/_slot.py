@@ -20,7 +20,7 @@ from typing import Any
 from ._asynchronous import AsyncClient
 from ._connection import Options
 from ._connector import is_permanent
-from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused, Reject
+from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused, Reject, RetryLater
 from ._levels import log
 from ._protocol import Gap, Group, Message
 from ._requests import REASON_BYTES, busy, configure, create_queue, partitions, queues, topics
@@ -329,6 +329,8 @@ class Slot:
         result = running.result()
         if self._has_timed_out:
             return False
+        if isinstance(result, RetryLater):
+            return has_lease and await self._tell(job, lambda: self._release(job, result))
         if isinstance(result, Reject):
             self._log_failure(job, result)
             return has_lease and await self._tell(job, lambda: self._reject(job, str(result)))
@@ -380,6 +382,17 @@ class Slot:
         """There is one at the deadline, and more after it: the broker decides, and the timeout may have changed."""
         interval = min(self._lease_ms / 3000, max(EXTENSION_INTERVAL, self._shared.slots / EXTENSIONS_A_SECOND))
         return min(interval, max(abs(self._deadline - time.monotonic()), AFTER_TIMEOUT))
+
+    async def _release(self, job: Message, later: RetryLater) -> None:
+        queue, topic = self._shared.queue, self._shared.topic
+        try:
+            await self._client.release(queue, job, topic=topic, delay_ms=later.delay_ms, pause_key=later.pause_key)
+        except Refused as refused:
+            # The queue does not go by keys, or the broker allows no such delay.
+            if refused.code != "BAD_REQUEST":
+                raise
+            log.error("%s: job %s has failed, because its RetryLater is refused: %s", self._shared, _name(job, job.offset), refused)
+            await self._abort(job, str(refused))
 
     async def _reject(self, job: Message, reason: str) -> None:
         try:

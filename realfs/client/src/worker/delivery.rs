@@ -29,6 +29,34 @@ impl std::fmt::Display for Reject {
 
 impl std::error::Error for Reject {}
 
+/// The error of a handler that can't do its job now: `Err(RetryLater::new(delay).into())`. The job comes again after
+/// the delay, and this delivery does not count.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct RetryLater {
+    pub(super) delay: std::time::Duration,
+    pub(super) pauses_key: bool,
+}
+
+impl RetryLater {
+    /// The job comes again after this delay.
+    pub fn new(delay: std::time::Duration) -> RetryLater {
+        RetryLater { delay, pauses_key: false }
+    }
+
+    /// No other job of its key begins during the delay either. The queue must be fair.
+    pub fn pausing_key(self) -> RetryLater {
+        RetryLater { pauses_key: true, ..self }
+    }
+}
+
+impl std::fmt::Display for RetryLater {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "it comes again in {:?}", self.delay)
+    }
+}
+
+impl std::error::Error for RetryLater {}
+
 /// Whether the worker has lost the job. That does not tell two deliveries apart.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Loss(pub(super) Arc<AtomicBool>);

@@ -1,7 +1,7 @@
 //! The policy of a worker that runs a program's handler: it follows the queue's settings, and outlasts every temporary
 //! error.
 
-use super::delivery::{Delivery, HandlerError, Loss, Reject};
+use super::delivery::{Delivery, HandlerError, Loss, Reject, RetryLater};
 use super::notice::Notice;
 use super::plan::Plan;
 use super::policy::{Absence, GiveBack, GiveBackKind, NoJob, Policy, Reservation};
@@ -34,8 +34,8 @@ pub(super) struct HandlerPolicy<'a, H> {
     settings: Settings,
     /// Of the reservation.
     failures: Failures,
-    /// The handler has failed its last job for good.
-    has_rejected: bool,
+    /// What the error of the handler has asked for its last job.
+    requested: Option<GiveBack>,
     /// When the first attempt to settle the latest job has failed.
     settling_since: Instant,
     /// Whatever ends one slot ends the others too, even a panic in the program's `on_notice`.
@@ -58,8 +58,16 @@ impl<'a, H> HandlerPolicy<'a, H> {
         client.0.replaces_closed = false;
         let _stop = StopOnDrop(plan.stopper.clone());
         let (failures, settling_since) = (Failures::default(), Instant::now());
-        Ok(HandlerPolicy { handler, plan, settings, failures, has_rejected: false, settling_since, _stop })
+        Ok(HandlerPolicy { handler, plan, settings, failures, requested: None, settling_since, _stop })
     }
+}
+
+fn requested_by(error: &HandlerError) -> Option<GiveBack> {
+    if let Some(RetryLater { delay, pauses_key }) = error.downcast_ref() {
+        let kind = if *pauses_key { GiveBackKind::PauseKey } else { GiveBackKind::Release };
+        return Some(GiveBack { delay_ms: delay.as_millis().try_into().unwrap_or(u64::MAX), kind });
+    }
+    error.is::<Reject>().then_some(GiveBack { delay_ms: 0, kind: GiveBackKind::Reject })
 }
 
 impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for HandlerPolicy<'_, H> {
@@ -109,16 +117,21 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
     }
 
     fn handle(&mut self, job: Delivery, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String> {
-        self.has_rejected = false;
+        self.requested = None;
         (self.handler)(Delivery { loss: Loss(is_lease_lost.clone()), ..job }).map_err(|error| {
-            self.has_rejected = error.is::<Reject>();
+            self.requested = requested_by(&error);
             error.to_string()
         })
     }
 
     fn give_back(&mut self, _client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
-        let kind = if self.has_rejected { GiveBackKind::Reject } else { GiveBackKind::Abort };
-        Ok(GiveBack { delay_ms: self.settings.delay_ms(deliveries), kind })
+        let delay_ms = self.settings.delay_ms(deliveries);
+        Ok(match self.requested.take() {
+            // If the broker does not take the rejection, the job is retried.
+            Some(GiveBack { kind: GiveBackKind::Reject, .. }) => GiveBack { delay_ms, kind: GiveBackKind::Reject },
+            Some(later) => later,
+            None => GiveBack { delay_ms, kind: GiveBackKind::Abort },
+        })
     }
 
     fn repeats(&mut self, error: &Error, failures: u32) -> bool {

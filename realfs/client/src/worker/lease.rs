@@ -114,6 +114,11 @@ impl<'a> Lease<'a> {
         self.send(client, |client, log| client.release(log, queue, position, delay_ms))
     }
 
+    pub(super) fn pause_key(&mut self, client: &mut Client, delay_ms: u64) -> Result<(), Error> {
+        let (queue, position) = (self.queue, self.position);
+        self.send(client, |client, log| client.release_and_pause_key(log, queue, position, delay_ms))
+    }
+
     pub(super) fn reject(&mut self, client: &mut Client, reason: &str) -> Result<(), Error> {
         let (queue, position) = (self.queue, self.position);
         self.send(client, |client, log| client.reject(log, queue, position, reason))

@@ -112,6 +112,8 @@ pub enum GiveBackKind {
     Reject,
     /// The delivery does not count.
     Release,
+    /// The same, and no job of its key begins during the delay.
+    PauseKey,
 }
 
 /// How a delivery has ended.

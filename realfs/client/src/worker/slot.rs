@@ -212,7 +212,17 @@ impl<'a, P: Policy> Slot<'a, P> {
 
     fn give_back(&mut self, lease: &mut Lease<'_>, deliveries: u64, reason: &str) -> Result<Settled, Error> {
         let GiveBack { delay_ms, kind } = self.policy.give_back(&mut self.client, deliveries)?;
-        if kind == GiveBackKind::Release {
+        if kind == GiveBackKind::PauseKey {
+            match self.settle(lease, |lease, client| lease.pause_key(client, delay_ms)) {
+                // The queue does not go by keys.
+                Err(error) if error.is(Code::BadRequest) => {
+                    let reason = format!("its key is not paused: {error}");
+                    (self.plan.report)(&Notice::Failed { offset: lease.offset(), reason });
+                }
+                released => return released.map(|()| Settled::Released),
+            }
+        }
+        if matches!(kind, GiveBackKind::Release | GiveBackKind::PauseKey) {
             match self.settle(lease, |lease, client| lease.release(client, delay_ms)) {
                 // The broker allows no such delay.
                 Err(error) if error.is(Code::BadRequest) => {}

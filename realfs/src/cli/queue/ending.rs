@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+/// The longest pause of a key that a response can ask for.
+const PAUSE_MAX: Duration = Duration::from_secs(86_400);
+
 /// What is to become of the job.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Verdict {
@@ -13,8 +16,30 @@ pub(super) enum Verdict {
     Postponed {
         delay: Duration,
     },
+    /// It can't be done now. The delivery does not count, and no job of its key begins during the delay.
+    PausesKey {
+        delay: Duration,
+    },
     /// It has failed because its request broke off, as when the web application crashes.
     Interrupted,
+}
+
+/// The exit codes or statuses to which flags have given a meaning.
+pub(super) struct SpecialCodes {
+    pub(super) reject_on: Vec<u16>,
+    pub(super) pause_key_on: Vec<u16>,
+    pub(super) pause: Duration,
+}
+
+impl SpecialCodes {
+    /// `None`: it is an ordinary code.
+    pub(super) fn verdict(&self, code: u16, retry_after: Option<Duration>) -> Option<Verdict> {
+        if self.pause_key_on.contains(&code) {
+            let delay = retry_after.map_or(self.pause, |delay| delay.min(PAUSE_MAX));
+            return Some(Verdict::PausesKey { delay });
+        }
+        self.reject_on.contains(&code).then_some(Verdict::Rejected)
+    }
 }
 
 #[derive(Debug)]

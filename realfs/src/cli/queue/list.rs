@@ -7,8 +7,9 @@ use super::super::partitions::{Owners, ServedLogs, merge_rows};
 use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
 use super::super::{escape, hints, time};
+use crate::job_steps::backlog_object;
 use plimsoll_client::FailedPage;
-use plimsoll_client::{Batch, Client, Delivered, Error, Failed, QueueStatus};
+use plimsoll_client::{Batch, Client, Delivered, Error, Failed, KeyBacklog, QueueStatus};
 use plimsoll_core::format::layout;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -23,7 +24,8 @@ const PAGE: u64 = 1000;
 ready: jobs that wait for a worker. running: a worker has them. retrying: they wait for their next delivery. failed: \
 dead letters that were neither retried nor discarded; ? if you may not read them. waiting: idle workers. If there are \
 any: scheduled, jobs that are not due; blocked, jobs behind another one of their key; longest, the time of the oldest \
-running job; limited by, the setting for which ready jobs wait. --wide adds: open-from, no job below this offset \
+running job; limited by, the setting for which ready jobs wait; replaced, jobs that a debounce has dropped; largest key, \
+the key with the most waiting jobs, as in `queue keys`. --wide adds: open-from, no job below this offset \
 waits or runs; next, the first offset that was never delivered; \
 damaged, messages that can't be read; journal, its size in bytes.
 
@@ -43,9 +45,10 @@ struct Row {
     failed: Option<u64>,
     /// How many partitions it sums up.
     partitions: usize,
+    largest_key: Option<KeyBacklog>,
 }
 
-const QUEUES: [Column<Row>; 15] = [
+const QUEUES: [Column<Row>; 17] = [
     ("topic", When::Always, |row| row.topic.clone()),
     ("queue", When::Always, |row| row.queue.group.clone()),
     ("open-from", When::Wide, |row| row.queue.confirmed.to_string()),
@@ -65,6 +68,10 @@ const QUEUES: [Column<Row>; 15] = [
     ("blocked", When::IfAny, |row| row.queue.blocked.to_string()),
     ("longest", When::IfAny, |row| super::text((row.queue.reserved > 0).then(|| time::span(row.queue.longest_ms)))),
     ("limited by", When::IfAny, |row| super::text(row.queue.limited_by.clone())),
+    ("replaced", When::IfAny, |row| row.queue.replaced.to_string()),
+    ("largest key", When::IfAny, |row| {
+        super::text(row.largest_key.as_ref().map(|key| format!("{} ({})", super::keys::name(key), key.waiting)))
+    }),
 ];
 
 pub(super) fn list(args: &Args) -> Result<(), Failure> {
@@ -84,7 +91,8 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
             *log_counts.entry(topic).or_default() += 1;
             for queue in client.queues(log)? {
                 let failed = failed_jobs.count(client, log, &queue);
-                rows.push(Row { topic: topic.to_owned(), queue, failed, partitions: 1 });
+                let largest_key = largest_key(client, log, &queue);
+                rows.push(Row { topic: topic.to_owned(), queue, failed, partitions: 1, largest_key });
             }
         }
         if rows.is_empty() && !all {
@@ -105,6 +113,11 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
         HeldBack::tell_for_list(client, "queue list", &args.listing);
         Ok(served.finish()?)
     })
+}
+
+/// `None` also if the user may not read messages.
+fn largest_key(client: &mut Client, log: &str, queue: &QueueStatus) -> Option<KeyBacklog> {
+    if queue.keys == 0 { None } else { client.backlogs(log, &queue.group, 1).ok()?.pop() }
 }
 
 /// Counts the failed jobs of queues.
@@ -185,7 +198,12 @@ fn warn_of_trouble(Row { topic, queue, .. }: &Row) {
     }
 }
 
-fn add(row: &mut Row, Row { queue, failed, partitions, .. }: Row) {
+fn add(row: &mut Row, Row { queue, failed, partitions, largest_key, .. }: Row) {
+    match (&mut row.largest_key, largest_key) {
+        (Some(sum), Some(other)) if sum.key == other.key => sum.waiting += other.waiting,
+        (own, Some(other)) if own.as_ref().is_none_or(|own| own.waiting < other.waiting) => *own = Some(other),
+        _ => {}
+    }
     row.failed = row.failed.zip(failed).map(|(sum, count)| sum + count);
     row.partitions += partitions;
     let sum = &mut row.queue;
@@ -199,6 +217,7 @@ fn add(row: &mut Row, Row { queue, failed, partitions, .. }: Row) {
     sum.journal_bytes += queue.journal_bytes;
     sum.scheduled += queue.scheduled;
     sum.blocked += queue.blocked;
+    sum.replaced += queue.replaced;
     // A worker of the whole topic waits in every partition.
     sum.waiting = sum.waiting.max(queue.waiting);
     sum.longest_ms = sum.longest_ms.max(queue.longest_ms);
@@ -206,7 +225,7 @@ fn add(row: &mut Row, Row { queue, failed, partitions, .. }: Row) {
     sum.limited_by = sum.limited_by.take().or(queue.limited_by);
 }
 
-fn object(Row { topic, queue, failed, .. }: &Row) -> Value {
+fn object(Row { topic, queue, failed, largest_key, .. }: &Row) -> Value {
     json!({
         "queue": queue.group,
         "confirmed": queue.confirmed,
@@ -233,5 +252,8 @@ fn object(Row { topic, queue, failed, .. }: &Row) -> Value {
         "hung": queue.hung,
         "stuck_workers": queue.stuck_workers,
         "limited_by": queue.limited_by,
+        "keys": queue.keys,
+        "replaced": queue.replaced,
+        "largest_key": largest_key.as_ref().map(backlog_object),
     })
 }

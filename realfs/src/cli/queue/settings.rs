@@ -19,6 +19,8 @@ use std::io::Write;
 Examples:
   plimsoll queue create mails --topic orders --retry 10s --max-deliveries 5 --order key
   plimsoll queue create mails --topic orders --concurrency 2 --rate 100/min
+  plimsoll queue create import --topic items --key-concurrency 2 --key-rate 5/s
+  plimsoll queue create index --topic edits --debounce 5s --debounce-max 1m
   plimsoll queue create again --topic orders --from time=2027-01-05T18:00
 
 A queue that exists stays as it is, but partitions that lack it get it. If it has other settings than these, nothing \
@@ -97,8 +99,12 @@ impl clap::Args for Flags {
     fn augment_args(command: Command) -> Command {
         command.args(QUEUE_SETTINGS.iter().map(|row| {
             let read = move |text: &str| match text {
-                UNSET => Ok(Vec::from([(row, UNSET.to_owned())])),
-                _ if row.setting == QueueSetting::Rate && text.contains('/') => rate_with_period(text),
+                _ if row.is_unset_by(text) => Ok(Vec::from([(row, text.to_owned())])),
+                _ if text.contains('/')
+                    && let Some(period) = period_of(row) =>
+                {
+                    rate_with_period(row, period, text)
+                }
                 _ => Ok(Vec::from([named_value(row, text)?])),
             };
             Arg::new(row.flag)
@@ -118,9 +124,11 @@ impl clap::FromArgMatches for Flags {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Flags, clap::Error> {
         let given = QUEUE_SETTINGS.iter().filter_map(|row| matches.get_one::<Vec<NamedValue>>(row.flag));
         let named = Vec::from_iter(given.flatten().cloned());
-        if named.iter().filter(|(row, _)| row.setting == QueueSetting::RatePeriodMs).count() > 1 {
-            let message = "--rate has a period already; leave out --rate-period\n";
-            return Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, message));
+        for (rate, period) in QUEUE_SETTINGS.iter().filter_map(|row| Some((row, period_of(row)?))) {
+            if named.iter().filter(|(row, _)| row.setting == period.setting).count() > 1 {
+                let message = format!("--{} has a period already; leave out --{}\n", rate.flag, period.flag);
+                return Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, message));
+            }
         }
         Ok(Flags(named))
     }
@@ -136,13 +144,25 @@ fn named_value(row: &'static QueueDefinition, text: &str) -> Result<NamedValue, 
     Ok((row, row.show(values::number(row.unit, &(0..=row.max), text)?)))
 }
 
+/// The setting for the period of a rate. `None`: this is no rate.
+fn period_of(row: &QueueDefinition) -> Option<&'static QueueDefinition> {
+    match row.setting {
+        QueueSetting::Rate => Some(QueueSetting::RatePeriodMs.definition()),
+        QueueSetting::KeyRate => Some(QueueSetting::KeyRatePeriodMs.definition()),
+        _ => None,
+    }
+}
+
 /// Reads `100/5m` or `100/min` as two settings.
-fn rate_with_period(text: &str) -> Result<Vec<NamedValue>, String> {
-    let row = |setting: QueueSetting| &QUEUE_SETTINGS[setting as usize];
+fn rate_with_period(
+    rate: &'static QueueDefinition,
+    of_period: &'static QueueDefinition,
+    text: &str,
+) -> Result<Vec<NamedValue>, String> {
     let (count, period) = text.split_once('/').unwrap_or_default();
     let period = if period.starts_with(char::is_alphabetic) { format!("1{period}") } else { period.to_owned() };
-    let period = named_value(row(QueueSetting::RatePeriodMs), &period).map_err(|why| format!("its period {why}"))?;
-    Ok(Vec::from([named_value(row(QueueSetting::Rate), count)?, period]))
+    let period = named_value(of_period, &period).map_err(|why| format!("its period {why}"))?;
+    Ok(Vec::from([named_value(rate, count)?, period]))
 }
 
 /// A value of a request or a reply, as its flag takes it.

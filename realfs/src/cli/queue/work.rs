@@ -383,6 +383,9 @@ impl Policy for CommandPolicy<'_> {
             (Some(Verdict::Postponed { delay }), _) => {
                 return Ok(GiveBack { delay_ms: ms(delay), kind: GiveBackKind::Release });
             }
+            (Some(Verdict::PausesKey { delay }), _) => {
+                return Ok(GiveBack { delay_ms: ms(delay).max(1), kind: GiveBackKind::PauseKey });
+            }
             (Some(Verdict::Interrupted), Executor::WebApp(app)) if self.is_last_delivery(client, deliveries + 1) => {
                 app.run_alone_next_time(task);
             }
@@ -562,7 +565,8 @@ impl<'a> CommandPolicy<'a> {
 
     /// The same for a limit of the queue.
     fn has_limited_jobs(&self, client: &mut Client) -> bool {
-        ["concurrency", "rate"].iter().any(|limit| self.settings.number(limit).is_some()) && self.has_ready_jobs(client)
+        let limits = ["concurrency", "rate", "key-concurrency", "key-rate"];
+        limits.iter().any(|limit| self.settings.number(limit).is_some()) && self.has_ready_jobs(client)
     }
 
     fn has_ready_jobs(&self, client: &mut Client) -> bool {

@@ -49,7 +49,7 @@ struct Step {
     #[schema(nullable = false)]
     id_text: Option<String>,
     queue: String,
-    /// scheduled, blocked, ready, running, retrying, done, cancelled, failed, skipped or unknown
+    /// scheduled, blocked, ready, running, retrying, done, cancelled, replaced, failed, skipped or unknown
     state: &'static str,
     /// Whether the queue is paused
     paused: bool,
@@ -61,6 +61,10 @@ struct Step {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     behind: Option<Position>,
+    /// If it is ready: the limit for which it waits, such as key-rate
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    limited_by: Option<String>,
     deliveries: Option<u64>,
     /// Who has it, or has done it
     consumer: Option<String>,
@@ -96,6 +100,7 @@ impl From<JobStep> for Step {
             time_ms: step.time_ms,
             at_ms: step.at_ms,
             behind: step.behind.map(position),
+            limited_by: step.limited_by,
             deliveries: step.deliveries,
             consumer: step.worker,
             running_ms: step.running_ms,
@@ -248,6 +253,9 @@ struct Release {
     #[serde(default)]
     #[schema(default = 0, maximum = 2592000000u64)]
     delay_ms: u64,
+    /// No other job of its key begins during the delay either. The queue must be fair
+    #[serde(default)]
+    pause_key: bool,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -259,9 +267,16 @@ pub(super) struct Released {
 /// Give back a reserved message that was not begun. This delivery does not count
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/release", request_body = Release)]
 pub(super) async fn release(call: Call) -> Result<Json<Released>, HttpError> {
-    let Object(Release { consumer, position, delay_ms }) = call.body()?;
+    let Object(Release { consumer, position, delay_ms, pause_key }) = call.body()?;
+    if pause_key && delay_ms == 0 {
+        return Err(HttpError::invalid("delay_ms", "must be at least 1, because the key is paused for so long"));
+    }
     let mut client = call.consumer(&consumer).await?;
-    client.release(call.topic(), call.group(), position.0, delay_ms).await.map_err(|error| error_of_delay(&error))?;
+    let released = match pause_key {
+        true => client.release_and_pause_key(call.topic(), call.group(), position.0, delay_ms).await,
+        false => client.release(call.topic(), call.group(), position.0, delay_ms).await,
+    };
+    released.map_err(|error| error_of_delay(&error))?;
     Ok(Json::new(&Released { released: position }))
 }
 

@@ -18,6 +18,7 @@ mod groups;
 mod job_list;
 mod jobs;
 mod kafka_transactions;
+mod keys;
 mod level;
 mod offsets;
 mod openapi;
@@ -90,6 +91,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(scheduled::cancel))
         .routes(routes!(jobs::show))
         .routes(routes!(jobs::done))
+        .routes(routes!(keys::list))
         .routes(routes!(jobs::reject))
         .routes(routes!(jobs::release))
         .routes(routes!(jobs::promote))
@@ -121,7 +123,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         cursor::Cursor, follow::Next, position::Position, read::Found, groups::AlteredGroup, groups::Groups,
         queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
         scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
-        jobs::DoneJobs, jobs::JobSteps, jobs::Promoted, jobs::Rejected, jobs::Released,
+        jobs::DoneJobs, jobs::JobSteps, jobs::Promoted, jobs::Rejected, jobs::Released, keys::KeyBacklogs,
         schedules::ScheduleRun, schedules::Schedules,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
         kafka_transactions::AbortedKafkaTransaction, kafka_transactions::KafkaTransactions,

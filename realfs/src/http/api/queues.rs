@@ -35,8 +35,10 @@ fn schema_of(row: &QueueDefinition) -> Value {
     // The limits of a broker with its default settings, as for `lease_ms` and `delay_ms` in other requests.
     let numbers = match row.setting {
         QueueSetting::LeaseMs => 1..=Config::default().lease_ms_max,
-        QueueSetting::RetryMs | QueueSetting::RetryMaxMs => 0..=Config::default().delay_ms_max,
-        QueueSetting::RatePeriodMs => 1..=row.max,
+        QueueSetting::RetryMs | QueueSetting::RetryMaxMs | QueueSetting::DebounceMs | QueueSetting::DebounceMaxMs => {
+            0..=Config::default().delay_ms_max
+        }
+        QueueSetting::RatePeriodMs | QueueSetting::KeyRatePeriodMs => 1..=row.max,
         _ => 0..=row.max,
     };
     setting_schema(row, &numbers)
@@ -56,7 +58,7 @@ impl QueueSettings {
                 let names: Vec<&str> = QUEUE_SETTINGS.iter().map(|row| row.name).collect();
                 return Err(wrong(&format!("a work queue has no such setting; it has {}", names.join(", "))));
             };
-            if value != "default" {
+            if !row.is_unset_by(value) {
                 row.parse(value).map_err(|reason| wrong(&reason))?;
             }
         }

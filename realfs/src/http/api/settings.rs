@@ -15,7 +15,11 @@ pub(super) fn shown(value: String) -> Value {
 pub(super) fn setting_schema<K>(row: &SettingRow<K>, numbers: &RangeInclusive<u64>) -> Value {
     let mut schema = match row.words {
         [] => {
-            let words = if let Unit::Or(word, _) = row.unit { vec![word, "default"] } else { vec!["default"] };
+            let words = if let Unit::Or(word, _) | Unit::Optional(word, _) = row.unit {
+                vec![word, "default"]
+            } else {
+                vec!["default"]
+            };
             json!({"oneOf": [{"type": "integer", "minimum": numbers.start(), "maximum": numbers.end()}, {"enum": words}]})
         }
         words => json!({"enum": words.iter().chain(&["default"]).collect::<Vec<_>>()}),

@@ -226,7 +226,8 @@ function sums(all) {
 const oldest = (ages) => Math.max(0, ...ages.map(Number)) || (ages.includes(null) ? null : 0);
 
 /** The setting for which the ready jobs of a queue wait, if there is one. @param {Consumer} queue */
-export const limitOf = ({ metrics }) => [null, "concurrency", "rate"][metrics.limited] ?? null;
+export const limitOf = ({ metrics }) =>
+  [null, "concurrency", "rate", "key-concurrency", "key-rate", "paused keys"][metrics.limited] ?? null;
 
 /** Jobs a second. Null as in `perSecond`. @param {Consumer} queue */
 export function doneRate({ topic, name, metrics }) {

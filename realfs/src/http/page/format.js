@@ -56,3 +56,6 @@ export function age(of) {
 
 /** A date and a time in the browser's zone. Swedish writes them as ISO 8601 does. @param {number | null} ms */
 export const moment = (ms) => (ms === null ? "–" : new Date(ms).toLocaleString("sv"));
+
+/** Why a ready job waits. @param {string} limit */
+export const limitText = (limit) => (limit === "key-pause" ? "a worker has paused the key" : `limited by ${limit}`);

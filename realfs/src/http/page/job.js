@@ -3,7 +3,7 @@
 import { api, sentence } from "./api.js";
 import { broker, isInternal } from "./broker.js";
 import { address, button, choice, el, entered, field, form, heading, named, note, show, table, trail } from "./dom.js";
-import { count, duration, many, moment, position } from "./format.js";
+import { count, duration, limitText, many, moment, position } from "./format.js";
 import { jobActions } from "./job-actions.js";
 import { shown } from "./value.js";
 
@@ -18,6 +18,7 @@ import { shown } from "./value.js";
  * @property {number | null} time_ms
  * @property {number | null} at_ms
  * @property {string | null} behind
+ * @property {string | null} limited_by
  * @property {number | null} deliveries
  * @property {string | null} worker
  * @property {number | null} running_ms
@@ -60,6 +61,8 @@ function details(step) {
   const byState = {
     scheduled: [`due at ${moment(step.at_ms)}`],
     blocked: [step.behind ? `waits for ${step.behind}, which has its key` : "waits for a transaction or for copies"],
+    ready: [step.limited_by && limitText(step.limited_by)],
+    replaced: ["by a later job of its key"],
     running: [
       `on ${step.worker}`, step.running_ms !== null && `for ${duration(step.running_ms / 1000)}`,
       step.slow && "far longer than others",

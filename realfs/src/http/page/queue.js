@@ -9,6 +9,7 @@ import { age, count, duration, many, moment } from "./format.js";
 import { deleteButton, extendButton, pauseButton } from "./group-actions.js";
 import { jobActions } from "./job-actions.js";
 import { jobLink, jobSearch } from "./job.js";
+import { keyList } from "./keys.js";
 import { inTurn, pagedList } from "./list.js";
 import { shown } from "./value.js";
 import { workerList } from "./workers.js";
@@ -72,8 +73,7 @@ const actions = (topic, queue, job) =>
 
 /** @param {{name: string, value: string, is_time: boolean}} setting @returns {[string, string]} */
 function shownSetting({ name, value, is_time: isTime }) {
-  if (value === "0") return [name, "off"];
-  return [name, isTime ? duration(Number(value) / 1000) : value];
+  return [name, isTime && value !== "off" ? duration(Number(value) / 1000) : value];
 }
 
 /** @param {string} topic @param {string} name */
@@ -98,6 +98,10 @@ function readyByPriority({ topic, shares }) {
   const highestFirst = [...shares].reverse();
   return facts(highestFirst.map((it) => [`ready with priority ${it.partition.index}`, count(jobs(it.metrics).ready)]));
 }
+
+/** @param {import("./broker.js").Consumer} queue @returns {[string, string][]} */
+const replacedJobs = ({ metrics }) =>
+  (metrics.replaced_messages_total ? [["replaced", count(metrics.replaced_messages_total)]] : []);
 
 /** @type {import("./dom.js").Column<Job & import("./api.js").Located>} */
 const ERROR_COLUMN = {
@@ -158,7 +162,7 @@ export function queueView(topic, name, wanted = "ready") {
   const list = listOf(topic, name, tab);
   /** @type {[string, string][]} */
   let settings = [];
-  const workers = workerList(topic, name);
+  const workers = workerList(topic, name), backlogs = keyList(topic, name);
 
   async function readSettings() {
     const log = findQueue(topic, name)?.shares[0].partition.log;
@@ -189,7 +193,7 @@ export function queueView(topic, name, wanted = "ready") {
       heading([name, paused ?? limited], pauseButton(queue), deleteButton(queue)),
       facts([
         ["oldest", age(queue)], ["idle workers", count(queue.metrics.waiting_consumers)],
-        ["failed ever", count(queue.metrics.dead_letters_total)],
+        ["failed ever", count(queue.metrics.dead_letters_total)], ...replacedJobs(queue),
       ]),
       readyByPriority(queue),
       el("div", { class: "soft" }, settings.length ? facts(settings) : null),
@@ -204,8 +208,10 @@ export function queueView(topic, name, wanted = "ready") {
     drawHead();
     readSettings();
     if (findQueue(topic, name)) workers.update();
+    backlogs.update(Boolean(findQueue(topic, name)?.metrics.keys));
     list.follow(tab === "failed" ? failedVersion(topic) : broker.status);
   }
   const path = trail(named(topic, address("topic", topic)), named(name));
-  return { nodes: [path, head, ...list.nodes, workers.node, el("h2", null, "Find a job"), jobSearch(topic)], update };
+  const search = [el("h2", null, "Find a job"), jobSearch(topic)];
+  return { nodes: [path, head, ...list.nodes, backlogs.node, workers.node, ...search], update };
 }

@@ -49,8 +49,8 @@ struct WaitingRecord {
     awaited_by: Option<OperationId>,
     /// With this record all messages below this offset are confirmed.
     floor: Option<Offset>,
-    /// It is written even after a checkpoint. That stores errors only in later pages, for which no reply waits.
-    has_errors: bool,
+    /// It is written even after a checkpoint. That stores such notes only in later pages, for which no reply waits.
+    has_notes: bool,
 }
 
 /// The state of the newest checkpoint.
@@ -105,18 +105,19 @@ impl Journal {
         self.records.push_back(WaitingRecord { bytes, awaited_by, ..WaitingRecord::default() });
     }
 
-    /// Adds a record with the errors of jobs.
-    pub(super) fn push_errors(&mut self, bytes: Vec<u8>) {
-        self.records.push_back(WaitingRecord { bytes, has_errors: true, ..WaitingRecord::default() });
+    /// Adds a record with the errors of jobs, or the pause of a key.
+    pub(super) fn push_notes(&mut self, bytes: Vec<u8>) {
+        self.records.push_back(WaitingRecord { bytes, has_notes: true, ..WaitingRecord::default() });
     }
 
     /// Adds a confirmation for which nobody waits. With it all messages below `floor` are confirmed.
     pub(super) fn push_confirm(&mut self, runs: &[OffsetRun], floor: Offset) {
-        self.records.push_back(WaitingRecord {
-            bytes: encode_confirm(runs),
-            floor: Some(floor),
-            ..WaitingRecord::default()
-        });
+        self.push_finishing(encode_confirm(runs), floor);
+    }
+
+    /// The same for any record that finishes messages.
+    pub(super) fn push_finishing(&mut self, bytes: Vec<u8>, floor: Offset) {
+        self.records.push_back(WaitingRecord { bytes, floor: Some(floor), ..WaitingRecord::default() });
     }
 
     /// The operations whose held replies wait for a record that is not in the log yet.
@@ -273,7 +274,7 @@ impl Journal {
             CheckpointState::At { offset, base }
         };
         for record in mem::take(&mut self.records) {
-            if record.has_errors {
+            if record.has_notes {
                 self.records.push_back(record);
             } else {
                 self.release_when_written(offset, record.awaited_by);

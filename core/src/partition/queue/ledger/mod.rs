@@ -14,9 +14,11 @@
 mod journal;
 mod lease_table;
 
-pub(super) use lease_table::{Backoff, Delivery, LastRun, LeaseTable, QueueLimits, Reader, TakenMessage};
+pub(super) use lease_table::{Backoff, ClaimLimits, Delivery, LastRun, LeaseTable, QueueLimits, Reader, TakenMessage};
 
+use super::backlog::SharedKeys;
 use super::callers::Callers;
+use super::key_rules::KeyRules;
 use super::still_running::{BusyMark, NOTICE_MS};
 use crate::api::{Messages, OperationId};
 use crate::budget::memory::MemoryCategory;
@@ -31,6 +33,7 @@ use crate::format::journal::{
     encode_reserve,
 };
 use crate::format::kept_lease::KeptLease;
+use crate::format::key_notes::KeyNotes;
 use crate::format::queue_state::{Extension, QueueState, encode_cancellations};
 use crate::log::admit::JournalAppend;
 use crate::log::{Driver, LogHandle};
@@ -59,16 +62,21 @@ pub(super) struct Ledger {
     /// Messages that were removed before they were ever delivered, until a consumer is told.
     gap: Option<Range<Offset>>,
     /// With an order, nothing is delivered until the journal is forced at this offset. Otherwise a crash could undo the
-    /// reset, and a job that it has skipped would come after its successors (P15).
-    unforced_reset: Option<Offset>,
+    /// reset, or the cancellation of a parked job, and that job would come after its successors (P15).
+    unforced_skip: Option<Offset>,
+    /// How many jobs were replaced since the start.
+    replaced: u64,
 }
 
 impl Ledger {
     pub(super) fn recovered(cx: &Context, driver: Driver, state: QueueState) -> Ledger {
         let mut leases = LeaseTable::recovered(state, cx.io.now(), cx.config.lease_ms_max, cx.config.delay_ms_max);
+        if cx.io.features().contains(FrameFeatures::PROMOTED_JOBS) {
+            leases.assume_promoted();
+        }
         leases.join(cx.memory.account(MemoryCategory::State));
         let journal = Journal::new(driver, leases.floor());
-        Ledger { leases, journal, gap: None, unforced_reset: None }
+        Ledger { leases, journal, gap: None, unforced_skip: None, replaced: 0 }
     }
 
     #[inline]
@@ -129,6 +137,7 @@ impl Ledger {
     /// The journal has a new segment, which begins with a checkpoint.
     pub(super) fn rolled(&mut self, cx: &Context, topic: &PartitionState) {
         self.trim_cancellations(cx, topic);
+        self.leases.backlog_mut().forget_replaced_below(topic.log.start().0);
         self.journal.rolled();
     }
 
@@ -145,8 +154,8 @@ impl Ledger {
             cx.notify(Notice::Confirmed(topic.id()));
         }
         let durable = self.log().durable();
-        let is_reset_forced = self.unforced_reset.take_if(|at| *at < durable).is_some();
-        self.leases.free_keys(durable) || is_reset_forced
+        let is_skip_forced = self.unforced_skip.take_if(|at| *at < durable).is_some();
+        self.leases.free_keys(durable) || is_skip_forced
     }
 
     fn flush_and_append(&mut self, cx: &mut Context, record: &[u8]) -> JournalAppend {
@@ -158,15 +167,82 @@ impl Ledger {
 
     /// Puts messages into the backlog: the next ones, or pending ones that were never delivered.
     pub(super) fn defer(&mut self, cx: &mut Context, entries: &[BacklogEntry]) -> JournalAppend {
-        let record = Extension::Notes { page: 0..0, entries: entries.into(), errors: Vec::new() };
+        self.defer_with_notes(cx, entries, &KeyNotes::default())
+    }
+
+    /// The same, in one record with these notes.
+    pub(super) fn defer_with_notes(
+        &mut self,
+        cx: &mut Context,
+        entries: &[BacklogEntry],
+        notes: &KeyNotes,
+    ) -> JournalAppend {
+        let record =
+            Extension::Notes { page: 0..0, entries: entries.into(), errors: Vec::new(), by_key: notes.clone() };
         let appended = self.flush_and_append(cx, &record.encode());
-        if let JournalAppend::At(_) = appended {
-            cx.io.spend(entries.len() as u64 * meter::ENTRY);
+        if let JournalAppend::At(at) = appended {
+            cx.io.spend((entries.len() as u64 + notes.parked.len() + notes.replaced.len()) * meter::ENTRY);
             for entry in entries {
                 self.leases.defer(*entry);
             }
+            self.add_notes(cx, notes);
+            if !notes.replaced.is_empty() {
+                self.journal.confirmed_below(self.leases.floor(), at);
+            }
         }
         appended
+    }
+
+    /// Goes by these rules from now on. `shared`: set if the keys take turns.
+    pub(super) fn apply_key_rules(&mut self, cx: &Context, rules: KeyRules, shared: Option<SharedKeys>) {
+        cx.io.spend((self.leases.backlog().index().len() + self.leases.pending()) * meter::ENTRY);
+        self.leases.apply_key_rules(rules, shared, cx.memory.account(MemoryCategory::State), cx.now());
+    }
+
+    /// Finishes the waiting jobs that have a later one of their key, and pushes the record (P30).
+    #[inline]
+    pub(super) fn replace_outdated(&mut self, cx: &mut Context) {
+        if !self.leases.backlog().may_have_outdated() || !self.is_open(cx) || !self.may_use_key_notes(cx) {
+            return;
+        }
+        let mut by_key = KeyNotes::default();
+        for job in self.leases.backlog_mut().take_outdated() {
+            if self.leases.can_cancel(job) {
+                by_key.replaced.insert(job.0);
+            }
+        }
+        if !by_key.is_empty() {
+            self.add_notes(cx, &by_key);
+            self.journal.push_finishing(encode_notes(by_key), self.leases.floor());
+            self.flush(cx);
+        }
+    }
+
+    /// Whether the format allows records with [`KeyNotes`]. If not, asks for that.
+    pub(super) fn may_use_key_notes(&self, cx: &mut Context) -> bool {
+        let is_enabled = cx.io.enabled_features().contains(FrameFeatures::JOBS_BY_KEY);
+        if !is_enabled {
+            cx.notify(Notice::WantsFeatures(FrameFeatures::JOBS_BY_KEY));
+        }
+        is_enabled
+    }
+
+    pub(super) fn replaced(&self) -> u64 {
+        self.replaced
+    }
+
+    fn add_notes(&mut self, cx: &Context, notes: &KeyNotes) {
+        self.leases.add_notes(notes);
+        self.replaced += notes.replaced.len();
+        // The state of older jobs is then unknown, as after a move (P13).
+        let (replaced, words_max) = (&self.leases.backlog().index().notes().replaced, cancellations_max(cx) as u64);
+        if replaced.words() > words_max
+            && let Some(first) = replaced.first()
+            && let Some(end) = replaced.after_words(first, replaced.words() - words_max / 2)
+        {
+            self.leases.change_cancellations(|cancellations| cancellations.add_skipped(first..end));
+            self.leases.backlog_mut().forget_replaced_below(end);
+        }
     }
 
     // ---- deliveries ----
@@ -183,8 +259,18 @@ impl Ledger {
         reader: Reader<'_>,
         now: Instant,
     ) -> Vec<TakenMessage> {
+        let takes_turns = self.leases.backlog().turns().is_some();
+        if takes_turns {
+            let (taken, new) = self.leases.take_turns(max, bounds, reader, now);
+            if !new.is_empty() {
+                self.journal.push(Extension::Take(runs(&new)).encode(), None);
+            }
+            if !taken.is_empty() {
+                return taken;
+            }
+        }
         let max = self.leases.throttle(max, bounds, now);
-        if self.leases.backlog().ready() > 0 {
+        if !takes_turns && self.leases.backlog().ready() > 0 {
             let offsets = self.leases.take_from_backlog(max, bounds, now);
             if !offsets.is_empty() {
                 self.journal.push(Extension::Take(runs(&offsets)).encode(), None);
@@ -359,6 +445,10 @@ impl Ledger {
         let record = encode_confirm(&[&runs(offsets)[..], &[cancellations::MARK]].concat());
         let appended = self.flush_and_append(cx, &record);
         if let JournalAppend::At(at) = appended {
+            let backlog = self.leases.backlog();
+            if backlog.rules().runs_one_at_a_time() && offsets.iter().any(|job| backlog.parked().contains(job.0)) {
+                self.unforced_skip = Some(at);
+            }
             for offset in offsets {
                 self.leases.finish_by(*offset, Some(at));
             }
@@ -429,13 +519,23 @@ impl Ledger {
         }
     }
 
-    /// Ends a lease, and takes back the count of its delivery. The held reply of `operation` is sent when both records
+    /// Ends a lease, and takes back the count of its delivery. The held reply of `operation` is sent when all records
     /// are written. A crash between them leaves the count too high by one, as an ABORT would.
-    pub(super) fn release(&mut self, cx: &mut Context, offset: Offset, delay_ms: u64, operation: OperationId) {
-        let may_be_promoted = cx.io.enabled_features().contains(FrameFeatures::PROMOTED_JOBS);
-        self.leases.release(offset, cx.now().after_ms(delay_ms), may_be_promoted);
+    pub(super) fn release(
+        &mut self,
+        cx: &mut Context,
+        offset: Offset,
+        (delay_ms, pauses_key): (u64, bool),
+        operation: OperationId,
+    ) {
+        self.leases.release(offset, cx.now().after_ms(delay_ms));
         let due_ms = self.leases.stored_due_ms(offset, cx.io.now()).expect("it is pending");
         self.journal.push(encode_abort(offset.0, due_ms), None);
+        if pauses_key && self.leases.backlog_mut().pause_key(offset) && self.may_use_key_notes(cx) {
+            let mut by_key = KeyNotes::default();
+            by_key.pausing.insert(offset.0);
+            self.journal.push_notes(encode_notes(by_key));
+        }
         self.journal.push(encode_abort(offset.0, NOT_BEGUN), Some(operation));
         self.flush(cx);
     }
@@ -475,7 +575,7 @@ impl Ledger {
                 ms if ms.is_multiple_of(1000) => format!("{who}timed out after {} s", ms / 1000),
                 ms => format!("{who}timed out after {ms} ms"),
             };
-            self.journal.push_errors(encode_errors(&[offset], &error));
+            self.journal.push_notes(encode_errors(&[offset], &error));
             self.leases.set_error(offset, &error);
             self.flush(cx);
         }
@@ -529,7 +629,7 @@ impl Ledger {
     /// reply needs all of them recorded.
     pub(super) fn reject_all(&mut self, offsets: &[Offset], error: &str) {
         for offsets in offsets.chunks(ERRORS_MAX) {
-            self.journal.push_errors(encode_errors(offsets, error));
+            self.journal.push_notes(encode_errors(offsets, error));
             for &offset in offsets {
                 self.leases.set_error(offset, error);
                 let dying = self.leases.give_up(offset, Reason::Aborted);
@@ -572,25 +672,19 @@ impl Ledger {
     }
 
     /// The jobs before `to` are done, and all others are delivered anew, unless they were cancelled.
-    pub(super) fn reset(
-        &mut self,
-        cx: &mut Context,
-        topic: &PartitionState,
-        to: Offset,
-        is_ordered: bool,
-    ) -> JournalAppend {
+    pub(super) fn reset(&mut self, cx: &mut Context, topic: &PartitionState, to: Offset) -> JournalAppend {
         let appended = self.append_move(cx, topic, to, Offset(0));
         if let JournalAppend::At(at) = appended {
             self.gap = None;
-            self.unforced_reset = is_ordered.then_some(at);
+            self.unforced_skip = self.leases.backlog().rules().runs_one_at_a_time().then_some(at);
         }
         appended
     }
 
-    /// Whether no job may be delivered until a reset is forced.
+    /// Whether no job may be delivered until a reset or a cancellation is forced.
     #[inline]
-    pub(super) fn awaits_reset(&self) -> bool {
-        self.unforced_reset.is_some()
+    pub(super) fn awaits_force(&self) -> bool {
+        self.unforced_skip.is_some()
     }
 
     /// Moves the queue with one checkpoint, so a crash leaves the old state or the new one. Only the pending messages
@@ -617,6 +711,7 @@ impl Ledger {
         let appended = self.flush_and_append(cx, &encode_checkpoint(&state));
         let JournalAppend::At(at) = appended else { return appended };
         self.leases.move_to(to, kept_below);
+        self.apply_key_rules(cx, *self.leases.backlog().rules(), self.leases.backlog().shared_keys());
         self.leases
             .change_cancellations(|cancellations| cancellations.skipped.end = cancellations.skipped.end.min(to.0));
         // Retention and packing must spare at once what is to be delivered again.
@@ -639,7 +734,11 @@ impl Ledger {
 /// The record that gives each of these jobs this error.
 fn encode_errors(offsets: &[Offset], error: &str) -> Vec<u8> {
     let errors = offsets.iter().map(|offset| (offset.0, error)).collect();
-    Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode()
+    Extension::Notes { page: 0..0, entries: Vec::new(), errors, by_key: KeyNotes::default() }.encode()
+}
+
+fn encode_notes(by_key: KeyNotes) -> Vec<u8> {
+    Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::new(), by_key }.encode()
 }
 
 fn cancellations_max(cx: &Context) -> usize {

@@ -12,7 +12,7 @@ pub(super) use turns::Turn;
 use super::super::exec::Task;
 use super::super::failure::{Failure, complain};
 use super::super::signals::StopRequests;
-use super::ending::{Ending, Verdict};
+use super::ending::{Ending, SpecialCodes, Verdict};
 use crate::{escape, text};
 use breaker::{Attempt, Breaker, News};
 use exchange::{Answer, Endpoint};
@@ -44,13 +44,13 @@ pub(super) struct Args {
 pub(super) struct WebApp {
     endpoint: Endpoint,
     authorization: Option<HeaderValue>,
-    reject_on: Vec<u16>,
+    codes: SpecialCodes,
     turns: Turns,
     stop_requests: StopRequests,
 }
 
 impl WebApp {
-    pub(super) fn new(args: &Args, reject_on: Vec<u16>, is_insecure: bool) -> Result<WebApp, Failure> {
+    pub(super) fn new(args: &Args, codes: SpecialCodes, is_insecure: bool) -> Result<WebApp, Failure> {
         let url = args.url.as_deref().expect("either --exec or --url is required");
         let mut endpoint = Endpoint::new(url, args.url_ca.as_deref()).map_err(Failure::Usage)?;
         let authorization = args.secret_file.as_deref().map(authorization).transpose()?;
@@ -59,7 +59,7 @@ impl WebApp {
         }
         let stop_requests =
             StopRequests::take().map_err(|error| Failure::Usage(format!("cannot listen for signals: {error}")))?;
-        Ok(WebApp { endpoint, authorization, reject_on, turns: Turns::new(), stop_requests })
+        Ok(WebApp { endpoint, authorization, codes, turns: Turns::new(), stop_requests })
     }
 
     pub(super) fn stop_requests(&self) -> &StopRequests {
@@ -117,9 +117,11 @@ impl WebApp {
                 self.record(|breaker, now| breaker.record_success(attempt, now));
                 Verdict::Done
             }
-            Answer::Response { status, .. } if self.reject_on.contains(&status) => {
+            Answer::Response { status, retry_after, .. }
+                if let Some(verdict) = self.codes.verdict(status, retry_after) =>
+            {
                 self.record(|breaker, now| breaker.record_success(attempt, now));
-                Verdict::Rejected
+                verdict
             }
             Answer::Response { status: 401 | 429, retry_after, .. } => {
                 let why = format!("{reason}{}", advice(status));

@@ -158,13 +158,12 @@ impl LeaseTable {
         self.retry_or_die(offset, Pending { reason, state: LeaseState::Ready { due }, ..pending }, deliveries_max);
     }
 
-    /// Ends a lease as if its delivery had not been made. `may_be_promoted`: a restart may have forgotten that it is.
-    pub(crate) fn release(&mut self, offset: Offset, due: Instant, may_be_promoted: bool) {
+    /// Ends a lease as if its delivery had not been made.
+    pub(crate) fn release(&mut self, offset: Offset, due: Instant) {
         let mut pending = self.remove(offset).expect("it has a lease");
         pending.deliveries = pending.deliveries.saturating_sub(1);
         if pending.deliveries == 0 {
-            // It was due, whatever its headers say.
-            (pending.reason, pending.is_promoted) = (Reason::Aborted, may_be_promoted);
+            pending.reason = Reason::Aborted;
         }
         if pending.deliveries < FAILING_DELIVERIES {
             self.failing.remove(&offset);

@@ -19,10 +19,12 @@
 //! | `job.rs` | the state of one pending message |
 //! | `pending.rs`, `errors.rs` | all pending messages with their indexes, and their errors |
 //! | `taking.rs` | takes messages for a RESERVE or a CLAIM |
+//! | `by_key.rs` | the same in a fair queue |
 //! | `leases.rs` | extends and ends leases |
 //! | `failures.rs` | delays retries, and gives messages up |
 //! | `lists.rs` | counts and lists the pending messages |
 
+mod by_key;
 mod errors;
 mod failures;
 mod job;
@@ -34,7 +36,7 @@ mod taking;
 pub(in crate::partition::queue) use failures::Backoff;
 pub(in crate::partition::queue) use job::Delivery;
 pub(super) use leases::{EndedLease, TimedOut};
-pub(in crate::partition::queue) use taking::{QueueLimits, Reader, TakenMessage};
+pub(in crate::partition::queue) use taking::{ClaimLimits, QueueLimits, Reader, TakenMessage};
 
 use crate::api::OperationId;
 use crate::budget::account::{Account, Reservation};
@@ -43,6 +45,7 @@ use crate::format::backlog::BacklogEntry;
 use crate::format::cancellations::Cancellations;
 use crate::format::journal::{self, JournalState, OffsetRun, PendingMessage, Reason};
 use crate::format::kept_lease::KeptLease;
+use crate::format::key_notes::KeyNotes;
 use crate::format::queue_state::{ENTRY_BYTES, QueueState};
 use crate::operation::Consumer;
 use crate::partition::queue::backlog::Backlog;
@@ -78,6 +81,8 @@ pub(in crate::partition::queue) struct LeaseTable {
     /// What the pending messages and their errors take of the memory.
     memory: Reservation,
     backlog: Backlog,
+    /// In a fair queue, the retries that are due up to this time stand in the lines of their keys.
+    due_until: Instant,
     cancellations: Cancellations,
     cancellations_memory: Reservation,
 
@@ -217,6 +222,15 @@ impl LeaseTable {
         self.backlog.reschedule_early(now_ms);
     }
 
+    /// A start does not know which of the messages that were delivered had been promoted. That matters if a RELEASE takes
+    /// their only delivery back.
+    pub(super) fn assume_promoted(&mut self) {
+        for offset in Vec::from_iter(self.offsets()) {
+            let pending = self.remove(offset).expect("it was just seen");
+            self.insert(offset, Pending { is_promoted: pending.is_promoted || pending.deliveries > 0, ..pending });
+        }
+    }
+
     /// Frees the keys of the messages whose confirmations lie below `durable` in the journal. Returns whether it may
     /// have freed one.
     pub(super) fn free_keys(&mut self, durable: Offset) -> bool {
@@ -230,6 +244,16 @@ impl LeaseTable {
         }
         self.next = self.next.max(Offset(entry.offset + 1));
         self.backlog.add(entry);
+    }
+
+    /// Adds the notes of a record. Its entries were added with [`LeaseTable::defer`].
+    pub(super) fn add_notes(&mut self, notes: &KeyNotes) {
+        for job in notes.replaced.from(0).map(Offset) {
+            self.finish(job);
+        }
+        let last = notes.parked.from(self.next.0).chain(notes.replaced.from(self.next.0)).max();
+        self.backlog.add_notes(notes);
+        self.next = last.map_or(self.next, |last| Offset(last + 1));
     }
 
     /// Makes messages of the backlog pending, until [`LeaseTable::take`] finds `max`. Returns their offsets, in order.
@@ -264,7 +288,7 @@ impl LeaseTable {
     pub(crate) fn can_cancel(&self, offset: Offset) -> bool {
         match self.pending.get(&offset) {
             Some(pending) => matches!(pending.state, LeaseState::Ready { .. }),
-            None => self.backlog.index().get(offset.0).is_some(),
+            None => self.backlog.index().has_any(offset.0..offset.0 + 1),
         }
     }
 
@@ -280,18 +304,19 @@ impl LeaseTable {
     /// Whether none of these messages can be delivered any more.
     pub(crate) fn has_finished(&self, Range { start, end }: Range<Offset>) -> bool {
         let is_pending = self.pending.range(start..end).next().is_some();
-        let is_in_backlog = self.backlog.index().from(start.0).next().is_some_and(|entry| entry.offset < end.0);
+        let is_in_backlog = self.backlog.index().has_any(start.0..end.0);
         end <= self.next && !is_pending && !is_in_backlog
     }
 
     /// No message from this offset on was delivered, and all before it were. Those below `kept_below` stay pending.
+    /// The caller then calls [`LeaseTable::apply_key_rules`].
     pub(super) fn move_to(&mut self, next: Offset, kept_below: Offset) {
         while let Some(offset) = self.pending.by_offset().keys().next_back().copied().filter(|last| *last >= kept_below)
         {
             self.finish(offset);
         }
         assert!(self.pending.range(next..).next().is_none(), "no message is both pending and new (P15)");
-        self.backlog.clear();
+        self.backlog.clear(next);
         self.next = next;
     }
 
@@ -375,11 +400,13 @@ impl LeaseTable {
 
     /// What the backlog, the errors and the cancellations take in the journal, roughly.
     pub(super) fn pages_bytes(&self) -> u64 {
-        self.backlog.index().len() * ENTRY_BYTES + self.errors.bytes() + self.cancellations.stored_bytes()
+        let backlog = self.backlog.index().len() * ENTRY_BYTES + self.backlog.index().notes().stored_bytes();
+        backlog + self.errors.bytes() + self.cancellations.stored_bytes()
     }
 
     fn insert(&mut self, offset: Offset, pending: Pending) {
         assert!(offset < self.next, "a message has one state");
+        self.report_role(offset, &pending.state);
         self.pending.insert(offset, pending);
         self.memory.set(self.pending() * PENDING_BYTES + self.errors.bytes());
     }

@@ -40,11 +40,33 @@ pub(in crate::partition::queue) struct QueueLimits {
     pub(crate) worker: Option<u64>,
 }
 
+/// What the limits of a queue allow a CLAIM.
+#[derive(Clone, Copy)]
+pub(in crate::partition::queue) struct ClaimLimits {
+    /// It takes at most so many messages that no consumer has. The others run already.
+    pub(crate) free_slots: u64,
+    /// Its messages count towards the rates of their keys.
+    pub(crate) spends_tokens: bool,
+}
+
 impl LeaseTable {
     /// Whether a message below `limit` could be delivered now.
     pub(crate) fn has_ready(&self, limit: Offset, bounds: QueueLimits, now: Instant) -> bool {
+        if self.backlog.turns().is_some() {
+            return self.next_turn_within(bounds, now).is_some()
+                || (self.next < limit && self.room_for_new(bounds) > 0);
+        }
         let has_new = self.next < limit || self.backlog.ready() > 0;
         self.next_again(bounds, now).is_some() || (has_new && self.room_for_new(bounds) > 0)
+    }
+
+    /// Whether the backlog has a message for this worker, apart from the bounds of the queue.
+    #[inline]
+    pub(crate) fn has_ready_in_backlog(&self, worker: Option<u64>, now: Instant) -> bool {
+        match self.backlog.turns() {
+            Some(_) => self.next_turn(worker, now, true, |_| true).is_some(),
+            None => self.backlog.ready() > 0,
+        }
     }
 
     /// Whether a message that was given back is due for this worker.
@@ -53,10 +75,24 @@ impl LeaseTable {
         !self.pending.ready().is_empty() && self.due(worker, now).next().is_some()
     }
 
-    /// The messages that were given back and are due for this worker, in the order in which they are delivered.
+    /// The messages that were given back and are due for this worker, in the order in which they are delivered. In a fair
+    /// queue: the one whose turn it is, if that was given back.
     #[inline]
     pub(super) fn due(&self, worker: Option<u64>, now: Instant) -> impl Iterator<Item = Offset> {
-        let due = self.pending.ready().iter().take_while(move |(due, _)| *due <= now).map(|(_, offset)| *offset);
+        self.due_among(worker, now, |_| true)
+    }
+
+    #[inline]
+    fn due_among(
+        &self,
+        worker: Option<u64>,
+        now: Instant,
+        accepts: impl Fn(&Pending) -> bool + Copy,
+    ) -> impl Iterator<Item = Offset> {
+        let in_turn = self.next_turn(worker, now, true, accepts).filter(|turn| turn.is_retry).map(|turn| turn.offset);
+        let goes_first = self.backlog.turns().is_none();
+        let due = self.pending.ready().iter().take_while(move |(due, _)| goes_first && *due <= now);
+        let due = due.map(|(_, offset)| *offset).chain(in_turn);
         due.filter(move |offset| self.still_running.get(worker, *offset).is_none())
     }
 
@@ -82,8 +118,9 @@ impl LeaseTable {
         worker: Option<u64>,
         now: Instant,
     ) -> impl Iterator<Item = &Pending> {
-        let due = self.due(worker, now).map(|offset| &self.pending[&offset]);
-        due.filter(move |pending| !pending.is_exhausted(deliveries_max))
+        let is_delivered = move |pending: &Pending| !pending.is_exhausted(deliveries_max);
+        let due = self.due_among(worker, now, is_delivered).map(|offset| &self.pending[&offset]);
+        due.filter(move |pending| is_delivered(pending))
     }
 
     /// Lowers the `max` of a RESERVE to what the messages allow that it would deliver again.
@@ -147,13 +184,12 @@ impl LeaseTable {
 
     /// CLAIM: takes messages again that were delivered and are not confirmed, with a lease that ends at `until`. A message
     /// that was delivered often enough becomes a dead letter instead. `shares_reply`: it takes no last delivery.
-    /// `free_slots`: it takes at most so many that no consumer has. The others run already.
     pub(crate) fn claim(
         &mut self,
         claim: &Claim,
         deliveries_max: Option<u64>,
         shares_reply: bool,
-        mut free_slots: u64,
+        ClaimLimits { mut free_slots, spends_tokens }: ClaimLimits,
         reader: Reader<'_>,
         Range { start: now, end: until }: Range<Instant>,
     ) -> Vec<TakenMessage> {
@@ -168,12 +204,14 @@ impl LeaseTable {
         let named = claim.only.iter().filter_map(|offset| self.pending.by_offset().get_key_value(&Offset(*offset)));
         let all = self.pending.range(Offset(claim.from)..).filter(|_| claim.only.is_empty());
         let (mut chosen, mut count, mut max) = (Vec::new(), 0, claim.max);
+        let mut of_keys = self.claim_allowance(now);
         for (offset, pending) in named.chain(all).filter(|(_, pending)| is_claimable(pending)) {
             let is_delivered = !pending.is_exhausted(deliveries_max);
-            if is_delivered && pending.state.consumer().is_none() {
-                let Some(left) = free_slots.checked_sub(1) else { continue };
-                free_slots = left;
+            let needs_slot = is_delivered && pending.state.consumer().is_none();
+            if (needs_slot && free_slots == 0) || !of_keys.take(*offset, needs_slot, is_delivered && spends_tokens) {
+                continue;
             }
+            free_slots -= u64::from(needs_slot);
             if is_delivered {
                 let batch_max = pending.batch_max(deliveries_max);
                 max = if shares_reply && batch_max == 1 { 0 } else { max.min(batch_max) };
@@ -201,12 +239,15 @@ impl LeaseTable {
             } else {
                 let claimed = Box::new(Claimed { until, before: before.clone() });
                 taken.push(self.begin_reading(offset, &before, reader, now, Some(claimed)));
+                if spends_tokens {
+                    self.backlog.hold_token(offset);
+                }
             }
         }
         taken
     }
 
-    fn begin_reading(
+    pub(super) fn begin_reading(
         &mut self,
         offset: Offset,
         before: &Pending,
@@ -238,6 +279,7 @@ impl LeaseTable {
     /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
     pub(crate) fn deliver(&mut self, offset: Offset, delivery: Delivery, lease_ms: u64) {
         self.pending.begin_lease(offset, delivery, lease_ms, 1);
+        self.backlog.delivered(offset, delivery.at);
         self.damaged.remove(&offset);
     }
 

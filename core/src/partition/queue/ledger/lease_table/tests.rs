@@ -27,7 +27,14 @@ fn reading(count: u64) -> LeaseTable {
 fn claim(leases: &mut LeaseTable, connection: u64, only: &[u64]) -> Vec<TakenMessage> {
     let claim = Claim { own: false, idle_ms: 0, from: 0, max: 9, only: only.to_vec() };
     let reader = Reader { consumer: &consumer(connection), by: ticket(connection) };
-    leases.claim(&claim, None, false, u64::MAX, reader, Instant(5)..Instant(99))
+    leases.claim(
+        &claim,
+        None,
+        false,
+        ClaimLimits { free_slots: u64::MAX, spends_tokens: true },
+        reader,
+        Instant(5)..Instant(99),
+    )
 }
 
 /// Even with the longest possible lease, the message belongs to the consumer and counts as delivered.
