@@ -175,6 +175,8 @@ pub(crate) enum ErrorKind {
     BadNulls,
     /// [`Code::NotReserved`]: the timeout of its queue has taken the job from this worker.
     TimedOut,
+    /// [`Code::TooLarge`]: its result has made a job a dead letter.
+    ResultTooLarge,
     /// [`Code::NoGroup`]: the topic has no such schedule.
     NoSchedule,
     /// [`Code::NoCopies`], and that will not pass: the broker was started without any.
@@ -198,6 +200,7 @@ impl ErrorKind {
             ErrorKind::SignInRequired => Code::Denied,
             ErrorKind::BadHeaderName => Code::BadName,
             ErrorKind::TimedOut => Code::NotReserved,
+            ErrorKind::ResultTooLarge => Code::TooLarge,
             ErrorKind::NoSchedule => Code::NoGroup,
             ErrorKind::ResultDropped => Code::OverMemory,
             ErrorKind::AskPartner => Code::Starting,

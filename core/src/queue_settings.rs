@@ -54,6 +54,8 @@ setting_table! {
     DebounceMs: "debounce-ms", "debounce", Unit::Optional("off", &Unit::Milliseconds), MS_MAX, 0;
     /// Longest wait of a key that is never quiet
     DebounceMaxMs: "debounce-max-ms", "debounce-max", TIME, MS_MAX, 0;
+    /// For so long the result of each confirmed job is kept, with when and where it ran
+    KeepResultsMs: "keep-results-ms", "keep-results", TIME, MS_MAX, 0;
     /// Only for the tests of this crate
     #[cfg(test)]
     Test: "test-ms", "test", TIME, MS_MAX, 7;

@@ -14,7 +14,7 @@ pub(crate) const DIRECTORY: i32 = 5;
 pub(crate) const CANNOT_LISTEN: i32 = 6;
 /// No broker answers at the address, or none could be started.
 pub(crate) const NO_CONNECTION: i32 = 6;
-/// The reply was lost. The request may have been carried out or not.
+/// The reply was lost. The request may have been carried out or not. Also: `job --wait` has not seen the end.
 pub(crate) const UNKNOWN: i32 = 7;
 /// `find` found nothing.
 pub(crate) const NOT_FOUND: i32 = 8;

@@ -27,6 +27,9 @@ pub(crate) fn object(step: &JobStep) -> Value {
         "reason": step.reason,
         "settled": step.is_settled,
         "retry": step.retry.map(|position| position.to_string()),
+        "progress": step.progress,
+        "result": step.result.as_deref().map(|result| JsonBytes::new(result.into())),
+        "result_state": step.result_state,
     })
 }
 

@@ -8,8 +8,8 @@ use proptest::prelude::*;
 use std::collections::BTreeMap;
 
 /// The topic `t` with the queue `q`, and one client.
-struct Shop {
-    h: Harness,
+pub(crate) struct Shop {
+    pub(crate) h: Harness,
     client: ConnectionId,
     config: Config,
 }
@@ -20,7 +20,7 @@ fn narrow() -> Config {
 }
 
 impl Shop {
-    fn new(config: Config, of_topic: &str, of_queue: &str) -> Shop {
+    pub(crate) fn new(config: Config, of_topic: &str, of_queue: &str) -> Shop {
         let mut h = started(config.clone());
         let client = h.connect();
         let mut shop = Shop { h, client, config };
@@ -30,22 +30,22 @@ impl Shop {
         shop
     }
 
-    fn ask(&mut self, request: &str) -> String {
+    pub(crate) fn ask(&mut self, request: &str) -> String {
         self.h.ask(self.client, format!("{request}\n").as_bytes())
     }
 
     #[track_caller]
-    fn expect(&mut self, request: &str, part: &str) {
+    pub(crate) fn expect(&mut self, request: &str, part: &str) {
         let reply = self.ask(request);
         assert!(reply.contains(part), "{request}: {reply}");
     }
 
     /// Publishes jobs whose keys are the first letters of their values. One that begins with `-` has no key.
-    fn publish(&mut self, values: &str) {
+    pub(crate) fn publish(&mut self, values: &str) {
         values.split(' ').for_each(|value| self.publish_to("t", value, ""));
     }
 
-    fn publish_to(&mut self, log: &str, value: &str, words: &str) {
+    pub(crate) fn publish_to(&mut self, log: &str, value: &str, words: &str) {
         let key = if value.starts_with('-') { String::new() } else { format!("key={}", &value[..1]) };
         self.expect(&format!("PUBN @{log} DURABLE {} {key} {words}\n{value}", value.len()), "OK ");
     }
@@ -61,7 +61,7 @@ impl Shop {
     }
 
     /// The values of the jobs of one reply.
-    fn reserve(&mut self, max: usize) -> String {
+    pub(crate) fn reserve(&mut self, max: usize) -> String {
         values(&self.ask(&format!("RESERVE @t q {max} 0 600000")))
     }
 
@@ -75,7 +75,7 @@ impl Shop {
         done.join(" ")
     }
 
-    fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         self.h.kill_and_restart(self.config.clone());
         self.connect();
     }

@@ -80,6 +80,7 @@ mod reload;
 mod repair;
 mod repair_commit_log;
 mod repair_losses;
+mod results;
 mod retention;
 mod schedules;
 #[path = "../../core/tests/seeded.rs"]

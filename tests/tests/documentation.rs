@@ -173,6 +173,7 @@ pages_with_commands! {
     commands_of_redis: "docs/redis.md",
     commands_of_repair: "docs/repair.md",
     commands_of_job_keys: "docs/job-keys.md",
+    commands_of_job_results: "docs/job-results.md",
     commands_of_schedules: "docs/schedules.md",
     commands_of_security: "docs/security.md",
     commands_of_settings: "docs/settings.md",

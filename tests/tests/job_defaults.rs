@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 /// Standard output and standard error of a command, whose words have spaces between them.
-fn says(address: &str, words: &str) -> String {
+pub(crate) fn says(address: &str, words: &str) -> String {
     let output = run(words.split(' ').chain(["--address", address]));
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 
-fn wait_until(what: &str, mut is_so: impl FnMut() -> bool) {
+pub(crate) fn wait_until(what: &str, mut is_so: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !is_so() {
         assert!(begun.elapsed() < PATIENCE, "never {what}");

@@ -24,7 +24,8 @@ pub(crate) use broker_config::{BrokerConfig, broker_configs};
 pub(crate) use change::{UnreplicatedReply, may_mean_done, not_replicated};
 pub(crate) use data::arguments::{Awaited, Claim, OperationId, ReadFrom, SeekTo, WaitingKind, name_of};
 pub(crate) use data::jobs::{
-    DeadLetterIds, DoneJob, JobFailure, JobInQueue, JobStage, JobState, JobStep, KeyBacklog, KeyWait, SearchResult,
+    ConfirmedResult, DeadLetterIds, DoneJob, JobFailure, JobInQueue, JobStage, JobState, JobStep, KeyBacklog, KeyWait,
+    ResultSource, SearchResult, StepResult,
 };
 pub(crate) use data::kafka_groups::{
     AssignedPartitions, Commit, GroupCommits, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,

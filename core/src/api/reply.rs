@@ -16,6 +16,7 @@ use crate::error::RequestError;
 use crate::format::features::FrameFeatures;
 use crate::format::frame::Salt;
 use crate::format::group_record::GroupRecord;
+use crate::format::job_result::JobResult;
 use crate::metric::Measured;
 use crate::ordered::OrderedSet;
 use crate::queue_settings::QueueSettings;
@@ -247,6 +248,7 @@ pub(crate) enum Reply {
     DeliversAlone(bool),
     Outranks(Option<bool>),
     KeyWait(KeyWait),
+    JobResult(Option<Box<JobResult>>),
     JobInQueues(Vec<JobInQueue>),
     Offsets(core::ops::Range<u64>),
 

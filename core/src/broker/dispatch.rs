@@ -137,6 +137,7 @@ impl Broker {
         self.coordinator.retention_changed(&mut self.cx, &mut self.partitions);
         self.maintenance.topics_changed(&mut self.cx, &self.partitions);
         self.catalogue.set_age_timer(&mut self.cx, self.partitions.iter());
+        self.result_index.forget_removed(&self.partitions);
         self.budget.bound_caches(&self.cx, &self.partitions);
         self.cx.notify(Notice::Wake(WakeCondition::Topics));
         let limits = self.partitions.iter().map(Partition::message_bytes_max);
@@ -223,6 +224,7 @@ impl Broker {
                 Some(BrokerTaskResult::Provisioned(loaded)) => self.provisioning().loaded(*loaded),
                 Some(BrokerTaskResult::Schedules(loaded)) => self.scheduling().loaded(*loaded),
                 Some(BrokerTaskResult::ScheduleTurn) => self.scheduling().take_turn(),
+                Some(BrokerTaskResult::Lookup(step)) => self.results().step_ended(*step),
                 None => {}
             },
         }
@@ -246,7 +248,10 @@ impl Broker {
                 dead_letters.advance(cx, catalogue, partitions);
             }
             Timer::Schedules => self.scheduling().timer_fired(),
-            Timer::Age => catalogue.age_timer(cx, partitions),
+            Timer::Age => {
+                catalogue.age_timer(cx, partitions);
+                self.result_index.forget_removed(partitions);
+            }
 
             Timer::Session(id) => {
                 let is_working = sessions.caller(id).is_some_and(|caller| partitions.has_unfinished(caller))

@@ -461,7 +461,7 @@ struct OfQueue {
     held_back: u64,
 }
 
-static QUEUE: [MetricRow<OfQueue>; 25] = [
+static QUEUE: [MetricRow<OfQueue>; 26] = [
     row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.status.confirmed)),
     row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.status.next)),
     row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.status.ready)),
@@ -509,6 +509,9 @@ static QUEUE: [MetricRow<OfQueue>; 25] = [
     row("keys", Gauge, "Keys that have due jobs, in a queue that goes by keys", |of| number(of.status.details.keys)),
     row("replaced_messages_total", Counter, "Jobs that later ones of their keys have replaced since the start", |of| {
         number(of.status.details.replaced)
+    }),
+    row("dropped_results_total", Counter, "Results that were dropped for lack of room since the start", |of| {
+        number(of.status.details.dropped_results)
     }),
     row("limited", Gauge, LIMITED_HELP, |of| number(of.status.details.limited_by.map_or(0, |limit| limit as u8))),
 ];

@@ -23,6 +23,7 @@ mod paired;
 mod partitioned;
 mod provisioning;
 mod reprieves;
+mod results;
 mod routing;
 mod schedules;
 mod state_log;
@@ -63,6 +64,7 @@ use lifecycle::{Lifecycle, NewConfig, RecoveryResult};
 use listing::Listing;
 use paired::PairOwners;
 use provisioning::Provisioning;
+use results::{LookupStep, Lookups, ResultIndex, ResultKeeping};
 use schedules::{LoadedSchedules, Schedules, Scheduling};
 use waits::Waits;
 
@@ -99,6 +101,8 @@ pub struct Broker {
     published: PublishedBytes,
     dead_letters: DeadLetters,
     schedules: Schedules,
+    result_index: ResultIndex,
+    result_lookups: Lookups,
     tasks: Tasks<BrokerTaskResult>,
     directory_forces: DirectoryForces,
 }
@@ -114,6 +118,8 @@ enum BrokerTaskResult {
     Schedules(Box<Option<LoadedSchedules>>),
     /// The schedules have let others have their turns.
     ScheduleTurn,
+    /// A lookup has read results.
+    Lookup(Box<LookupStep>),
 }
 
 impl Broker {
@@ -128,6 +134,8 @@ impl Broker {
         Ok(Broker {
             coordinator: Coordinator::new(&cx),
             schedules: Schedules::new(&cx),
+            result_index: ResultIndex::new(&cx.memory),
+            result_lookups: Lookups::default(),
             cx,
             sessions: Sessions::new(),
             commit_log: CommitLog::new(partitions.storage().clone()),
@@ -440,6 +448,13 @@ impl Broker {
     fn scheduling(&mut self) -> Scheduling<'_> {
         let Broker { cx, schedules, partitions, commit_log, catalogue, maintenance, tasks, .. } = self;
         Scheduling { cx, schedules, partitions, commit_log, catalogue, maintenance, tasks }
+    }
+
+    fn results(&mut self) -> ResultKeeping<'_> {
+        let Broker {
+            cx, result_index: index, result_lookups: lookups, partitions, commit_log, catalogue, tasks, ..
+        } = self;
+        ResultKeeping { cx, index, lookups, partitions, commit_log, catalogue, tasks }
     }
 
     /// Whether a client or a task waits for its turn.

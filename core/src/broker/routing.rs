@@ -10,7 +10,7 @@ use crate::api::{
     PartitionLabel, Publish, QueueCommand, Reply, Request, ScheduleCommand, ShareCommand, TopicCommand, TopicPartition,
     TopicRef, Transaction, command, name_of,
 };
-use crate::commit_log::TransactionNotBegun;
+use crate::commit_log::{TransactionNotBegun, TransactionReply};
 use crate::context::Context;
 use crate::context::limits::Limit;
 use crate::effect::{ConnectionId, FieldValue};
@@ -126,6 +126,9 @@ impl Broker {
             }
             Request::Jobs { topic, command } => {
                 let name = name_of(topic);
+                if let JobsCommand::FindResult { name: result } = **command {
+                    return self.results().find(op, name, result);
+                }
                 if let JobsCommand::Republish { publish } = &**command
                     && let Some(result) = self.scheduling().retry_run(op, name, publish)
                 {
@@ -209,6 +212,11 @@ impl Broker {
 
     #[inline]
     fn run_in_log(&mut self, op: &Operation, name: &str, request: &Request) -> HandlerResult {
+        if let Request::Queue { command: QueueCommand::Confirm { level, .. }, .. } = request
+            && let Some(result) = self.results().confirm(op, request, *level)
+        {
+            return result;
+        }
         let Broker { cx, partitions, .. } = self;
         let mut reserved = 0;
         match request {
@@ -465,10 +473,14 @@ impl Broker {
         if let Some(creation) = missing.and_then(|name| self.auto_create(op, name, initial_settings(&self.cx, op))) {
             return creation;
         }
-        let Broker { cx, partitions, commit_log, .. } = self;
-        let resolved = partitioned::resolve_parts(cx, partitions, op, transaction)?;
+        let resolved = partitioned::resolve_parts(&mut self.cx, &mut self.partitions, op, transaction)?;
         let transaction = resolved.as_ref().unwrap_or(transaction);
-        commit_log.transact(cx, partitions, op, transaction).or_else(|not_begun| match not_begun {
+        if let Some(result) = self.results().transact(op, transaction) {
+            return result;
+        }
+        let Broker { cx, partitions, commit_log, .. } = self;
+        let begun = commit_log.transact(cx, partitions, op, transaction, &[], TransactionReply::Committed);
+        begun.or_else(|not_begun| match not_begun {
             TransactionNotBegun::Refused(error) => Err(error),
             TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
             TransactionNotBegun::OverTotal(log, over) => capacity::free_space_for_publish(cx, partitions, &log, &over),

@@ -45,7 +45,7 @@ use checkpoint::Checkpoints;
 use core::mem;
 use create::CommitLogCreation;
 pub(crate) use markers::{NoRecord, TransactionOutcome};
-pub(crate) use transaction::TransactionNotBegun;
+pub(crate) use transaction::{ResultBatch, TransactionNotBegun, TransactionReply};
 
 /// A round takes no further log when it has this many bytes.
 const ROUND_BYTES_MAX: u64 = 1 << 20;
@@ -80,7 +80,7 @@ struct PendingRecord {
     logs: Vec<(LogKey, Boundary)>,
     acks: Vec<Ack>,
     /// For a transaction: its reply, its level, and when it came.
-    reply: Option<(ReplyAt, Level, Instant)>,
+    reply: Option<(ReplyAt, Option<Level>, Instant)>,
 }
 
 /// What the metrics show of the commit log.
@@ -271,7 +271,7 @@ impl CommitLog {
             if let Some((reply, level, since)) = record.reply {
                 self.transactions += 1;
                 cx.statistics.acknowledged(Level::Durable, cx.now().ns_since(since));
-                cx.answer_at(Some(level), reply);
+                cx.answer_at(level, reply);
             }
         }
     }

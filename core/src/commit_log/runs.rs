@@ -30,8 +30,8 @@ impl CommitLog {
             return Err(TransactionNotBegun::Wait(WakeCondition::CommitLog));
         };
         let (job_bytes, note_bytes) = (frame_bytes(job), frame_bytes(note));
-        check_space(cx, topic, topic.find_space_for_run(job_bytes, schedules.growth(note_bytes)))?;
-        check_space(cx, schedules, schedules.find_space_for_run(note_bytes, 0))?;
+        check_space(cx, topic, topic.find_space_for_broker(1, job_bytes, schedules.growth(note_bytes)))?;
+        check_space(cx, schedules, schedules.find_space_for_broker(1, note_bytes, 0))?;
         let before_job = carried_bytes(cx, topic, 0);
         let before_note = carried_bytes(cx, schedules, before_job.unwrap_or(0));
         let carried = before_job.unwrap_or(0) + before_note.unwrap_or(0);

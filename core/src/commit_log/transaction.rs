@@ -15,7 +15,7 @@ use crate::format::frame::{self, LENGTH_MAX};
 use crate::format::producers::is_of_text;
 use crate::io::LogKey;
 use crate::log::LogHandle;
-use crate::log::admit::{Admission, frame_bytes};
+use crate::log::admit::{Admission, BROKER, frame_bytes};
 use crate::log::capacity::OverTotal;
 use crate::log::storage::Ack;
 use crate::operation::{Consumer, HandlerOutcome, Operation, ReplyAt, WakeCondition};
@@ -23,6 +23,7 @@ use crate::ordered::{OrderedMap, OrderedSet};
 use crate::partition::{Confirmation, Partitions};
 use crate::units::Offset;
 use alloc::vec::Vec;
+use core::cell::Cell;
 
 /// A record takes no more than this of the frames that came before the parts. The logs force the rest themselves.
 const CARRIED_BYTES_MAX: u64 = 1 << 20;
@@ -33,6 +34,24 @@ pub(crate) enum TransactionNotBegun {
     Wait(WakeCondition),
     /// There is room only if messages are removed.
     OverTotal(LogHandle, OverTotal),
+}
+
+/// The results that the broker adds to a transaction, for the jobs that it confirms in one queue (P31).
+pub(crate) struct ResultBatch {
+    pub(crate) log: LogHandle,
+    /// That of the queue.
+    pub(crate) journal: LogKey,
+    pub(crate) publish: Publish,
+    /// The offset of the first, once they have one.
+    pub(crate) stored_at: Cell<Option<Offset>>,
+}
+
+/// How a transaction is answered.
+#[derive(Clone, Copy)]
+pub(crate) enum TransactionReply {
+    Committed,
+    /// It stands for a CONFIRM, which has named this level.
+    Confirmed(Option<Level>),
 }
 
 /// A part that was checked.
@@ -51,12 +70,15 @@ struct LogDemand {
     bytes: u64,
     /// The record also takes the frames before them that nothing covers.
     is_carried: bool,
+    /// No client's part is for it.
+    has_only_results: bool,
 }
 
 /// A transaction whose parts were checked.
 #[derive(Default)]
 struct TransactionPlan<'a> {
     parts: Vec<CheckedPart<'a>>,
+    results: &'a [ResultBatch],
     needs: OrderedMap<LogKey, LogDemand>,
     /// The most bytes of its record.
     bytes: u64,
@@ -70,6 +92,8 @@ impl CommitLog {
         partitions: &mut Partitions,
         op: &Operation,
         transaction: &Transaction,
+        results: &[ResultBatch],
+        reply: TransactionReply,
     ) -> Result<HandlerOutcome, TransactionNotBegun> {
         for (index, part) in transaction.parts.iter().enumerate() {
             if let Request::Publish(publish) = part
@@ -96,6 +120,7 @@ impl CommitLog {
             return Err(full());
         }
         let mut plan = TransactionPlan::check(cx, partitions, op, transaction)?;
+        plan.add_results(results);
         let Some(log) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
             self.prepare(cx);
             return Err(TransactionNotBegun::Wait(WakeCondition::CommitLog));
@@ -103,7 +128,7 @@ impl CommitLog {
         plan.find_space(cx, op, transaction)?;
         cx.pump_soon(log.key());
         match find_space(&log, plan.bytes) {
-            None => Ok(self.store(cx, partitions, op, plan, transaction.level)),
+            None => Ok(self.store(cx, partitions, op, plan, transaction.level, reply)),
             Some(Admission::Refused(_)) => Err(full()),
             Some(_) => Err(TransactionNotBegun::Wait(WakeCondition::FreeSpace(log.key()))),
         }
@@ -117,9 +142,13 @@ impl CommitLog {
         op: &Operation,
         plan: TransactionPlan<'_>,
         level: Level,
+        reply: TransactionReply,
     ) -> HandlerOutcome {
         let log = &self.log.clone().expect("it has room");
         self.set_barriers(log, plan.needs.values().map(|need| (&need.log, need.is_carried)));
+        for batch in plan.results {
+            batch.stored_at.set(Some(Offset(batch.log.put_publish(BROKER, &batch.publish))));
+        }
         let (mut results, mut acks) = (Vec::with_capacity(plan.parts.len()), Vec::new());
         for part in plan.parts {
             results.push(match part {
@@ -141,7 +170,10 @@ impl CommitLog {
         }
         // The next FETCH of a named consumer starts at the committed offset, so that must be stored first.
         let blocks = !acks.is_empty() && matches!(op.caller.consumer(), Consumer::Named(_));
-        let reply = Some((ReplyAt::committed(op.id, Some(results)), level, op.received));
+        let reply = Some(match reply {
+            TransactionReply::Committed => (ReplyAt::committed(op.id, Some(results)), Some(level), op.received),
+            TransactionReply::Confirmed(named) => (ReplyAt::confirmed(op.id, results[0]), named, op.received),
+        });
         let sharers: Vec<&LogHandle> = plan.needs.values().map(|need| &need.log).collect();
         self.append(
             partitions,
@@ -244,10 +276,31 @@ impl<'a> TransactionPlan<'a> {
         Ok(plan)
     }
 
-    fn need(&mut self, log: &LogHandle, index: usize, count: u32, bytes: u64) {
-        let first = || LogDemand { log: log.clone(), first: index, count: 0, bytes: 0, is_carried: false };
+    fn add_results(&mut self, results: &'a [ResultBatch]) {
+        self.results = results;
+        for ResultBatch { log, journal, publish, .. } in results {
+            let has_only_results = self.needs.get(&log.key()).is_none_or(|need| need.has_only_results);
+            self.need(log, 0, publish.count(), frame_bytes(publish)).has_only_results = has_only_results;
+            for part in &mut self.parts {
+                if let CheckedPart::Confirm(confirmation) = part {
+                    confirmation.has_results |= confirmation.journal.key() == *journal;
+                }
+            }
+        }
+    }
+
+    fn need(&mut self, log: &LogHandle, index: usize, count: u32, bytes: u64) -> &mut LogDemand {
+        let first = || LogDemand {
+            log: log.clone(),
+            first: index,
+            count: 0,
+            bytes: 0,
+            is_carried: false,
+            has_only_results: false,
+        };
         let need = self.needs.entry(log.key()).or_insert_with(first);
         (need.count, need.bytes) = (need.count + count, need.bytes + bytes);
+        need
     }
 
     /// Finds room in every log, and decides what the record takes beside the parts.
@@ -261,7 +314,11 @@ impl<'a> TransactionPlan<'a> {
         for (key, need) in &mut self.needs {
             cx.pump_soon(*key);
             let log = &need.log;
-            match log.find_space_for_parts(op.id.connection, need.count, need.bytes, growth) {
+            let obstacle = match need.has_only_results {
+                true => log.find_space_for_broker(need.count, need.bytes, growth),
+                false => log.find_space_for_parts(op.id.connection, need.count, need.bytes, growth),
+            };
+            match obstacle {
                 None => {}
                 Some(Admission::OverTotal(over)) => return Err(TransactionNotBegun::OverTotal(log.clone(), over)),
                 Some(Admission::Refused(error)) => {

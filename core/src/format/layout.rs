@@ -385,6 +385,11 @@ pub fn dead_letters(topic: &str) -> String {
     format!("{topic}{DEAD_SUFFIX}")
 }
 
+/// The name of the topic that gets the results of this topic's jobs.
+pub fn results(topic: &str) -> String {
+    format!("{topic}.results")
+}
+
 /// Reverses [`dead_letters`].
 pub(crate) fn origin_of_dead_letters(topic: &str) -> Option<&str> {
     topic.strip_suffix(DEAD_SUFFIX)

@@ -24,6 +24,7 @@ pub(crate) mod group_parts;
 pub(crate) mod group_record;
 pub(crate) mod history;
 pub mod job;
+pub mod job_result;
 pub mod journal;
 pub(crate) mod kafka_fields;
 pub(crate) mod kafka_record;

@@ -115,12 +115,12 @@ impl LogHandle {
         admission.or_else(|| log.find_space(padded))
     }
 
-    /// The same for one frame of a schedule's run. It passes the limits of the queue, which clients could keep full for
+    /// The same for a schedule's run, or for results. It passes the limits of the queue, which clients could keep full for
     /// ever. Those of the commit log bound it.
-    pub(crate) fn find_space_for_run(&self, size: u64, growth_beside: u64) -> Option<Admission> {
+    pub(crate) fn find_space_for_broker(&self, count: u32, size: u64, growth_beside: u64) -> Option<Admission> {
         let log = &mut *self.borrow_mut();
         let padded = size + log.padding_bytes_max();
-        log.emit_before(1);
+        log.emit_before(count);
         log.keep_capacity(size, growth_beside).or_else(|| log.find_space(padded))
     }
 

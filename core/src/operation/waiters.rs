@@ -4,6 +4,7 @@ use crate::api::OperationId;
 use crate::effect::ConnectionId;
 use crate::io::{LogKey, PartitionId};
 use crate::ordered::OrderedMap;
+use crate::units::Offset;
 use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -27,6 +28,8 @@ pub(crate) enum WakeCondition {
     Message(LogKey),
     /// The work queue with this journal has read messages for a consumer.
     Reads(LogKey),
+    /// The work queue with this journal has confirmed this job, or has made it a dead letter.
+    JobEnd(LogKey, Offset),
     /// The file of an ordered group was replaced, or that has failed.
     Group(PartitionId),
     /// A work queue of this name was created or deleted.
@@ -61,7 +64,7 @@ impl WakeCondition {
                 Some(log.partition)
             }
             WakeCondition::Replicated(id) | WakeCondition::DeadLetter(id) => Some(*id),
-            WakeCondition::Pause => None,
+            WakeCondition::Pause | WakeCondition::JobEnd(..) => None,
             WakeCondition::Visible(id)
             | WakeCondition::Durable(id)
             | WakeCondition::Group(id)

@@ -1,14 +1,14 @@
 //! The steps of scripts that concern the work queues of one partition.
 
 use super::Partition;
-use crate::api::{JobsCommand, Reply};
+use crate::api::{ConfirmedResult, JobsCommand, Reply};
 use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::features::FrameFeatures;
 use crate::format::names;
 use crate::operation::{Consumer, HandlerOutcome, Operation, Wait, WakeCondition};
-use crate::partition::{NotPublished, Publisher};
+use crate::partition::{KeptResults, NotPublished, Publisher};
 use crate::units::Offset;
 use alloc::format;
 
@@ -19,6 +19,19 @@ impl Partition {
     /// The escaped name of a work queue that has not finished the job at this offset.
     pub(crate) fn queue_that_owes(&self, job: Offset) -> Option<&str> {
         self.queues.by_name().find(|queue| queue.owes(&self.topic, job)).map(|queue| queue.name())
+    }
+
+    /// See [`Queue::results_of`](super::queue::Queue::results_of). `None` also if there is no such queue.
+    #[inline]
+    pub(crate) fn results_of(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        queue: &str,
+        jobs: (&[u64], bool),
+        result: Option<&ConfirmedResult>,
+    ) -> Option<Result<Result<KeptResults, HandlerOutcome>, RequestError>> {
+        self.queues.named(queue)?.results_of(cx, &self.topic, op, jobs, result)
     }
 
     pub(crate) fn run_for_jobs(
@@ -64,6 +77,11 @@ impl Partition {
                 cx.io.spend(self.queues.len() as u64 * meter::TOPIC);
                 let queues = self.queues.by_name().map(|queue| queue.locate(cx, &self.topic, Offset(*offset)));
                 Ok(HandlerOutcome::Done(Reply::JobInQueues(queues.collect())))
+            }
+            JobsCommand::FindResult { .. } => unreachable!("the broker has the results"),
+            JobsCommand::AwaitEnd { queue, offset, wait_ms } => {
+                let (queue, topic) = self.queue(&names::folder(queue))?;
+                Ok(queue.await_end(cx, topic, Offset(*offset), *wait_ms))
             }
             JobsCommand::FindWait { queue, key } => {
                 // The queue can have been deleted since the job was located.

@@ -62,7 +62,7 @@ mod visibility;
 pub(crate) use log_set::LogSet;
 pub(crate) use priorities::check_not_compacted;
 pub(crate) use publish::{NotPublished, Publisher};
-pub(crate) use queue::{Confirmation, WorkerLoad};
+pub(crate) use queue::{Confirmation, KeptResults, WorkerLoad};
 pub(crate) use queues::not_created;
 pub(crate) use reading::{ReadSource, ReadyRead};
 pub(crate) use removal::{ClosedLogs, RemovalResult};
@@ -483,9 +483,10 @@ impl Partition {
 
     fn altered(&mut self, cx: &mut Context, alteration: Alteration) {
         match alteration {
-            Alteration::Settings(_) | Alteration::PendingSettings(..) | Alteration::KafkaConfigs(_) => {
-                self.reconfigure(cx)
-            }
+            Alteration::Settings(_)
+            | Alteration::PendingSettings(..)
+            | Alteration::KafkaConfigs(_)
+            | Alteration::Retention(_) => self.reconfigure(cx),
             Alteration::CopyOfSettings | Alteration::DeletedQueue { .. } => return,
             Alteration::Pause { pauses: true, .. } => {}
             Alteration::Pause { group, pauses: false } => {

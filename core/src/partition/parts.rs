@@ -26,7 +26,7 @@ impl Partition {
 
     /// The escaped name of its topic.
     pub(crate) fn topic_name(&self) -> &str {
-        self.topic.part.as_ref().map_or_else(|| self.topic.own_name(), |part| &part.topic.name)
+        self.topic.topic_name()
     }
 
     /// Tells its topic from an earlier one of that name. Clients may know it.

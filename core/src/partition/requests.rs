@@ -149,7 +149,7 @@ impl Partition {
                 let lease_ms = queue.settings().lease_ms_for(cx, op, Some(lease_ms));
                 Ok(queue.reassign(cx, topic, op, (claim, lease_ms)))
             }
-            QueueCommand::Confirm { ref offsets, any, level } => {
+            QueueCommand::Confirm { ref offsets, any, level, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.confirm(cx, topic, op, offsets.iter().copied().map(Offset).collect(), any, level)
             }
@@ -157,6 +157,7 @@ impl Partition {
                 let (queue, topic) = self.queue(group)?;
                 queue.extend(cx, topic, op, Offset(offset), queue.settings().lease_ms(cx, lease_ms))
             }
+            QueueCommand::Progress { offset, ref text } => self.queue(group)?.0.set_progress(cx, Offset(offset), text),
             QueueCommand::Cancel { ref offsets } => self.cancel(cx, op, group, offsets),
             QueueCommand::Reject { offset, ref error } => {
                 let (queue, topic) = self.queue(group)?;

@@ -31,6 +31,8 @@ pub(super) enum Alteration {
     /// Configs, if there are any, replace those of the log.
     PendingSettings(Box<Change>, Option<KafkaConfigs>),
     KafkaConfigs(ConfigChange),
+    /// A topic of results gets a longer `retain-ms`. Nobody waits for that.
+    Retention(u64),
     /// A partition other than the first stores the settings that its topic has now.
     CopyOfSettings,
     /// A paused group gets no messages, whoever asks, also after a restart. What its consumers have already, they can
@@ -79,7 +81,18 @@ impl Partition {
         self.alterations.store_next(cx, &self.topic);
     }
 
-    /// The same, and notes that other logs have to make this change too. An empty one removes the note.
+    /// Begins to raise its own `retain-ms` to this, if it has a shorter one. After a failure the next call tries again.
+    #[inline]
+    pub(crate) fn retain_at_least(&mut self, cx: &mut Context, ms: u64) {
+        let is_shorter = self.toml().settings.get(Setting::RetainMs).is_some_and(|own_ms| (1..ms).contains(&own_ms));
+        if is_shorter && self.alterations.are_settled() {
+            self.alterations.queue.push_back((Alteration::Retention(ms), None));
+            self.alterations.store_next(cx, &self.topic);
+        }
+    }
+
+    /// As [`Partition::store_settings`], and notes that other logs have to make this change too. An empty one removes
+    /// the note.
     pub(crate) fn store_pending_settings(&mut self, cx: &mut Context, change: Change, configs: Option<KafkaConfigs>) {
         self.alterations.queue.push_back((Alteration::PendingSettings(Box::new(change), configs), None));
         self.alterations.store_next(cx, &self.topic);
@@ -221,6 +234,7 @@ impl Alterations {
                 topic.toml.deleted_queues.add(name, *had_finished_jobs);
                 self.unstored_note = Some(alteration.clone());
             }
+            (_, _, Alteration::Retention(_)) => cx.notify(Notice::Altered(name)),
             (_, _, Alteration::CopyOfSettings) => {
                 cx.notify(Notice::SettingsCopied { partition: topic.id(), is_stored })
             }
@@ -270,6 +284,7 @@ impl Alteration {
                 (toml.settings, toml.kafka_configs) = (after.settings, after.kafka);
             }
             Alteration::DeletedQueue { name, had_finished_jobs } => toml.deleted_queues.add(name, *had_finished_jobs),
+            Alteration::Retention(ms) => toml.settings.set(Setting::RetainMs, Some(*ms)),
             Alteration::CopyOfSettings => toml = topic.current_toml(),
             Alteration::Pause { group, pauses: true } => drop(toml.paused.insert(group.clone())),
             Alteration::Pause { group, pauses: false } => drop(toml.paused.remove(group)),

@@ -47,6 +47,11 @@ pub(super) struct PartitionPosition {
 }
 
 impl PartitionState {
+    /// The escaped name of its topic.
+    pub(super) fn topic_name(&self) -> &str {
+        self.part.as_ref().map_or_else(|| self.own_name(), |part| &part.topic.name)
+    }
+
     pub(super) fn id(&self) -> PartitionId {
         self.log.key().partition
     }

@@ -1,25 +1,27 @@
 //! JOB: what has become of a job in each work queue. It is a [script](super::script).
 //!
-//! Nothing is stored for this. A queue knows the jobs that it still owes, and those that were cancelled. Any other job
-//! has failed if it has a dead letter, and is done if it certainly has none. A retry has the id of its letter, so the
-//! dedup window finds it.
+//! A job with a stored [result](super::job_results) is done. Otherwise a queue knows the jobs that it still owes, and
+//! those that were cancelled. Any other job has failed if it has a dead letter, and is done if it certainly has none. A
+//! retry has the id of its letter, so the dedup window finds it.
 //!
 //! The queue is asked before the dead letters are read, because it finishes a failed job only when its letter is
 //! durable.
 
 use super::failed::{REDRIVE_QUEUE, dead_header, job_offset};
 use super::job_ids::id_texts;
+use super::job_results::{self, LOOK_AGAIN_MS};
 use super::job_search::JobFilter;
 use super::key_backlogs;
 use super::script::{Client, Script, ScriptOrder};
 use crate::api::{
     DeadLetterIds, Item, JobFailure, JobInQueue, JobStage, JobState, JobStep, PartitionList, PartitionName, ReadFrom,
-    Reply, TopicRef, command, name_of,
+    Reply, StepResult, TopicRef, command, name_of,
 };
 use crate::error::{Code, RequestError};
 use crate::format::backlog::BacklogEntry;
+use crate::format::job_result::ResultName;
 use crate::format::message::Message;
-use crate::format::producers::Id;
+use crate::format::producers::{Id, is_of_text};
 use crate::format::{layout, names};
 use crate::ordered::OrderedSet;
 use alloc::boxed::Box;
@@ -33,11 +35,17 @@ const LETTERS_AT_ONCE: u64 = 1000;
 const STEPS_MAX: usize = 20;
 /// The most messages of a batch that its id names (P13).
 const BATCH_MAX: u64 = 100;
+/// The longest wait of one request.
+const WAIT_MS_MAX: u64 = 60_000;
 
 /// The request.
 pub(crate) struct JobQuery {
     pub(crate) topic: TopicRef,
     pub(crate) job: JobName,
+    /// The escaped name of the only queue to tell of.
+    pub(crate) queue: Option<String>,
+    /// How long to wait until the job has ended in those queues.
+    pub(crate) wait_ms: u64,
 }
 
 pub(crate) enum JobName {
@@ -76,9 +84,14 @@ enum StoredJob {
 struct JobPartition<'a> {
     partition: &'a PartitionName,
     dead_logs: Vec<String>,
+    only_queue: Option<&'a str>,
 }
 
 impl JobQuery {
+    pub(crate) fn of(topic: TopicRef, job: JobName) -> JobQuery {
+        JobQuery { topic, job, queue: None, wait_ms: 0 }
+    }
+
     /// `encode` appends the reply in the form of the protocol.
     pub(crate) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Reply, RequestError>) + 'static) -> Script {
         Script::new(ScriptOrder::Alone, async move |client| {
@@ -90,9 +103,28 @@ impl JobQuery {
 
     async fn run(self, client: &Client) -> Result<Reply, RequestError> {
         let PartitionList { logs, .. } = client.call(command::Partitions { topic: self.topic.clone() }).await?;
+        let deadline_ms = client.now_ms() + self.wait_ms.min(WAIT_MS_MAX);
+        // A wait can end early for each job of a batch.
+        let mut rounds_left = WAIT_MS_MAX / LOOK_AGAIN_MS + BATCH_MAX;
+        loop {
+            let reply = self.look(client, &logs).await?;
+            let Reply::JobSteps(steps) = &reply else { return Ok(reply) };
+            let wait_ms = deadline_ms.saturating_sub(client.now_ms()).min(LOOK_AGAIN_MS);
+            let open = steps.iter().find(|step| step.state.is_open()).filter(|_| wait_ms > 0 && rounds_left > 0);
+            let Some(JobStep { partition, offset, queue, .. }) = open else { return Ok(reply) };
+            let topic = logs.iter().find(|log| log.index == *partition).map(|log| log.name.as_str().into());
+            let wait = command::AwaitEnd { topic, queue: queue.clone(), offset: *offset, wait_ms };
+            drop(reply);
+            client.set_memory_usage(0);
+            client.call(wait).await?;
+            rounds_left -= 1;
+        }
+    }
+
+    async fn look(&self, client: &Client, logs: &[PartitionName]) -> Result<Reply, RequestError> {
         let (name, mut steps) = (name_of(&self.topic), Vec::new());
-        let place = |partition| JobPartition::of(name, partition);
-        match self.job {
+        let place = |partition| JobPartition::of(name, partition, self.queue.as_deref());
+        match &self.job {
             JobName::Position { partition: None, offset, .. } if logs.len() > 1 => {
                 let message = format!("topic {name} has several partitions; name the job as in 0:{offset}");
                 return Err(RequestError::new(Code::BadName, message));
@@ -102,25 +134,35 @@ impl JobQuery {
                 let missing = || format!("{name} has no partition {}", index.unwrap_or(0));
                 let partition = partition.ok_or_else(|| RequestError::new(Code::NoTopic, missing()))?;
                 if let Some(requested) = search {
-                    let searched = requested.search(client, place(partition).topic(), offset).await?;
+                    let searched = requested.search(client, place(partition).topic(), *offset).await?;
                     return Ok(Reply::Searched(Box::new(searched)));
                 }
-                place(partition).follow(client, offset, &mut steps).await?;
+                place(partition).follow(client, *offset, &mut steps).await?;
             }
             JobName::TextsOf(offsets) => {
-                return Ok(Reply::IdTexts(id_texts(client, self.topic.clone(), &offsets).await?));
+                return Ok(Reply::IdTexts(id_texts(client, self.topic.clone(), offsets).await?));
             }
             JobName::KeysOf { queue, max } => {
-                return Ok(Reply::KeyBacklogs(key_backlogs::largest(client, &logs, &queue, max).await?));
+                return Ok(Reply::KeyBacklogs(key_backlogs::largest(client, logs, queue, *max).await?));
             }
             JobName::Ids(ids) => {
                 for place in logs.iter().map(place) {
-                    for &id in &ids {
+                    for &id in ids {
                         let offsets = client.call(command::FindId { topic: place.topic(), id }).await?;
                         for offset in offsets.take(BATCH_MAX as usize) {
                             place.follow(client, offset, &mut steps).await?;
                         }
                     }
+                }
+                // The topic forgets an id long before the result of its job expires.
+                if let (Some(id), Some(first)) = (ids.iter().find(|id| is_of_text(**id)), logs.first())
+                    && steps.is_empty()
+                    && let find = (command::FindResult { topic: place(first).topic(), name: ResultName::Id(*id) })
+                    && let Some(result) = client.call(find).await?
+                    && let Some(partition) = logs.iter().find(|log| log.index == result.partition)
+                    && place(partition).has_queue_of(client, result.queue_id, result.offset).await?
+                {
+                    place(partition).follow(client, result.offset, &mut steps).await?;
                 }
             }
         }
@@ -129,7 +171,7 @@ impl JobQuery {
 }
 
 impl<'a> JobPartition<'a> {
-    fn of(topic: &str, partition: &'a PartitionName) -> JobPartition<'a> {
+    fn of(topic: &str, partition: &'a PartitionName, only_queue: Option<&'a str>) -> JobPartition<'a> {
         let mut dead_logs = Vec::new();
         // In a topic that has grown, this one has the earlier letters of partition 0.
         if partition.index == 0 {
@@ -137,11 +179,19 @@ impl<'a> JobPartition<'a> {
         }
         dead_logs.push(layout::dead_letters(&partition.name));
         dead_logs.dedup();
-        JobPartition { partition, dead_logs }
+        JobPartition { partition, dead_logs, only_queue }
     }
 
     fn topic(&self) -> TopicRef {
         Some(self.partition.name.as_str().into())
+    }
+
+    /// Whether the queue with this id still exists, and keeps results. Otherwise the offset may name another job now.
+    async fn has_queue_of(&self, client: &Client, queue_id: u64, offset: u64) -> Result<bool, RequestError> {
+        match client.call(command::LocateJob { topic: self.topic(), offset }).await {
+            Err(error) if error.is(Code::OutOfRange) => Ok(false),
+            queues => Ok(queues?.iter().any(|it| it.results.is_some_and(|source| source.queue_id == queue_id))),
+        }
     }
 
     /// Adds the steps of a job, queue by queue.
@@ -152,7 +202,7 @@ impl<'a> JobPartition<'a> {
             return Err(RequestError::new(Code::NoGroup, message));
         }
         let stored = self.stored(client, first).await?;
-        for in_queue in queues {
+        for in_queue in queues.into_iter().filter(|it| self.only_queue.is_none_or(|only| only == it.queue)) {
             if let StoredJob::Message { only_queue: Some(only), .. } = &stored
                 && only != names::unescape(&in_queue.queue).as_bytes()
             {
@@ -160,7 +210,7 @@ impl<'a> JobPartition<'a> {
             }
             let mut next = Some(self.step(client, first, in_queue, &stored).await?);
             for _ in 0..STEPS_MAX {
-                let Some(step) = next.take() else { break };
+                let Some(mut step) = next.take() else { break };
                 if let JobState::Failed(JobFailure { retry: Some(offset), .. }) = step.state {
                     next = self.step_of_retry(client, offset, &step.queue).await?;
                 }
@@ -168,7 +218,8 @@ impl<'a> JobPartition<'a> {
                     size_of::<JobStep>()
                         + step.queue.len()
                         + step.id_text.as_ref().map_or(0, Vec::len)
-                        + step.state.error_bytes(),
+                        + step.state.error_bytes()
+                        + job_results::limit_reply(steps, &mut step),
                 );
                 steps.push(step);
             }
@@ -207,14 +258,24 @@ impl<'a> JobPartition<'a> {
         &self,
         client: &Client,
         offset: u64,
-        JobInQueue { queue, stage, is_paused }: JobInQueue,
+        JobInQueue { queue, stage, is_paused, progress, results }: JobInQueue,
         stored: &StoredJob,
     ) -> Result<JobStep, RequestError> {
         let (time_ms, id_text) = match stored {
             StoredJob::Message { time_ms, id_text, .. } => (Some(*time_ms), id_text.clone()),
             StoredJob::Removed | StoredJob::Invisible => (None, None),
         };
+        let may_be_done = match &stage {
+            JobStage::Done(job) => !job.is_result_dropped,
+            JobStage::Finished { is_cancelled, .. } => *is_cancelled != Some(true),
+            _ => false,
+        };
+        let stored_result = match results.filter(|_| may_be_done) {
+            Some(source) => job_results::of_job(client, self.topic(), source, offset).await?,
+            None => None,
+        };
         let mut state = match (stage, stored) {
+            _ if stored_result.is_some() => JobState::Done(None),
             (JobStage::Replaced, _) => JobState::Replaced,
             (JobStage::Skipped, _) => JobState::Skipped,
             (JobStage::Done(job), _) => JobState::Done(Some(job)),
@@ -249,7 +310,18 @@ impl<'a> JobPartition<'a> {
                 None => limited_by = wait.limited_by,
             }
         }
-        Ok(JobStep { partition: self.partition.index, offset, queue, is_paused, time_ms, id_text, state, limited_by })
+        let result = match &state {
+            JobState::Done(Some(job)) if job.is_result_dropped => Some(StepResult::Dropped),
+            JobState::Done(_) => results.map(|_| StepResult::Missing),
+            _ => None,
+        };
+        let partition = self.partition.index;
+        let mut step =
+            JobStep { partition, offset, queue, is_paused, time_ms, id_text, state, limited_by, progress, result };
+        if let Some(stored_result) = stored_result {
+            job_results::complete(&mut step, *stored_result);
+        }
+        Ok(step)
     }
 
     /// Reads all dead letters of the partition. Their times can't narrow that, because the clock may have been set.

@@ -4,6 +4,7 @@
 
 pub(crate) mod failed;
 pub(crate) mod job_ids;
+mod job_results;
 pub(crate) mod job_search;
 pub(crate) mod job_story;
 pub(crate) mod kafka_groups;

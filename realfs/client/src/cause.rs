@@ -26,6 +26,8 @@ pub enum Cause {
     NoSchedule,
     /// The request needs copies, and the broker was started without any. A repetition does not help.
     NotConfigured,
+    /// A job has become a dead letter, because the result of its confirmation is too large.
+    ResultTooLarge,
 }
 
 impl Cause {
@@ -42,6 +44,7 @@ impl Cause {
         Cause::TimedOut,
         Cause::NoSchedule,
         Cause::NotConfigured,
+        Cause::ResultTooLarge,
     ];
 
     /// The word in the reply.
@@ -58,6 +61,7 @@ impl Cause {
             Cause::TimedOut => "timed-out",
             Cause::NoSchedule => "no-schedule",
             Cause::NotConfigured => "not-configured",
+            Cause::ResultTooLarge => "result-too-large",
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::position::Position;
 use crate::session::Session;
 use crate::transport::Transport;
-use crate::wire::{Fields, Word, first_number};
+use crate::wire::{Fields, Word, first_number, percent};
 use std::cmp::Reverse;
 
 /// What has become of one message of a job in one work queue. A failed job that was retried has a step for each
@@ -31,7 +31,7 @@ pub struct JobStep {
     pub behind: Option<Position>,
     /// If it is ready: the limit for which it waits, as in [`QueueStatus`](crate::QueueStatus).
     pub limited_by: Option<String>,
-    /// How often it was delivered. The broker forgets the details of all but the latest jobs that are done.
+    /// How often it was delivered. Without `keep-results-ms`, the broker knows that only of the latest jobs that are done.
     pub deliveries: Option<u64>,
     /// If it is running or done: the address or the name of its worker.
     pub worker: Option<String>,
@@ -51,6 +51,13 @@ pub struct JobStep {
     pub is_settled: bool,
     /// The position of its retry, while the topic remembers that.
     pub retry: Option<Position>,
+    /// If it is running: what it has last reported.
+    pub progress: Option<String>,
+    /// If it is done: what its confirmation has stored. That is empty if the worker gave no result.
+    pub result: Option<Vec<u8>>,
+    /// If it is done in a queue that keeps results: `stored`, `dropped` for lack of room, `missing` as after its time,
+    /// or `omitted` from a reply with too many others.
+    pub result_state: Option<String>,
 }
 
 /// The state of a job in one work queue.
@@ -100,6 +107,12 @@ impl JobState {
     pub fn as_str(self) -> &'static str {
         WORDS.iter().find(|(state, _)| *state == self).map_or("unknown", |(_, word)| word)
     }
+
+    /// Whether the queue will not deliver it again, and no worker has it.
+    pub fn has_ended(self) -> bool {
+        use JobState::{Blocked, Ready, Retrying, Running, Scheduled};
+        !matches!(self, Scheduled | Blocked | Ready | Running | Retrying)
+    }
 }
 
 /// How `job` names a job.
@@ -112,7 +125,7 @@ pub enum JobName<'a> {
 }
 
 impl JobName<'_> {
-    fn word(self) -> String {
+    pub(crate) fn word(self) -> String {
         match self {
             JobName::Position(position) => position.to_string(),
             JobName::Id(id) => id_word(id),
@@ -181,7 +194,7 @@ fn done_job(rest: &[u8]) -> Option<DoneJob> {
     })
 }
 
-fn step(rest: &[u8]) -> Option<JobStep> {
+pub(crate) fn step(rest: &[u8]) -> Option<JobStep> {
     let fields = Fields(rest);
     let (partition, word) = (fields.partition()?, fields.get("state")?);
     let time = |name| fields.number(name).and_then(|ms| i64::try_from(ms).ok());
@@ -205,5 +218,8 @@ fn step(rest: &[u8]) -> Option<JobStep> {
         reason: fields.text("reason"),
         is_settled: fields.get("letter") == Some(b"closed"),
         retry: fields.number("retry").map(|offset| Position::new(partition, offset)),
+        progress: fields.text("progress"),
+        result: fields.get("result").and_then(percent::decode),
+        result_state: fields.text("resultState"),
     })
 }

@@ -63,6 +63,8 @@ pub struct QueueStatus {
     pub keys: u64,
     /// The jobs that later ones of their keys have replaced since the broker started.
     pub replaced: u64,
+    /// The results that were dropped for lack of room since the broker started.
+    pub dropped_results: u64,
     /// The limit for which all ready jobs wait: `concurrency`, `rate`, `key-concurrency`, `key-rate` or `key-pause`.
     pub limited_by: Option<String>,
 }
@@ -394,6 +396,7 @@ fn queue(rest: &[u8]) -> Option<QueueStatus> {
         stuck_workers: fields.number("stuckWorkers").unwrap_or(0),
         keys: fields.number("keys").unwrap_or(0),
         replaced: fields.number("replaced").unwrap_or(0),
+        dropped_results: fields.number("droppedResults").unwrap_or(0),
         limited_by: fields.text("limitedBy"),
         paused: fields.get("paused").is_some(),
     })

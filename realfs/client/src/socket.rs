@@ -15,8 +15,8 @@ use std::time::{Duration, Instant};
 
 /// Begins the address of a Unix socket. Its path follows.
 const UNIX: &str = "unix:";
-/// The longest line is that of a schedule, whose job of 64 KiB is percent-encoded.
-pub(crate) const LINE_BYTES_MAX: usize = 256 << 10;
+/// The longest line is that of a job, whose result of 256 KiB is percent-encoded.
+pub(crate) const LINE_BYTES_MAX: usize = 1 << 20;
 
 /// A new connection, and where it really leads.
 struct Connected {

@@ -4,6 +4,7 @@ use crate::error::Error;
 use crate::level::Level;
 use crate::position::{Position, by_partition};
 use crate::queue::queue_and_jobs;
+use crate::results::result_word;
 use crate::wire::{Id, Publication, Word, encode_publish, encode_request};
 
 /// Publishes, acknowledgements and confirmations of which the broker does all or none, also in a crash. Nothing is sent before
@@ -62,6 +63,11 @@ impl Transaction {
             self.settle("CONFIRM", topic, &queue_and_jobs(queue, &jobs));
         }
         self
+    }
+
+    /// Confirms one job as [`Client::confirm_with_result`](crate::Client::confirm_with_result) does.
+    pub fn confirm_with_result(&mut self, topic: &str, queue: &str, job: Position, result: &[u8]) -> &mut Transaction {
+        self.settle("CONFIRM", topic, &[Word::Name(queue), Word::Position(job), result_word(result)])
     }
 
     /// Acknowledges the messages of one partition, up to and including this one. Its result is the committed offset. If

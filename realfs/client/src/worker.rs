@@ -9,6 +9,7 @@ mod plan;
 #[doc(hidden)]
 pub mod policy;
 mod presence;
+mod run_state;
 mod runs;
 mod slot;
 mod stopper;

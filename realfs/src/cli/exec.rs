@@ -1,11 +1,12 @@
 //! Runs the command of `--exec` for a message, for `consume` and `queue work`.
 
 mod family;
-mod stderr;
 mod task;
+mod tee;
 pub(super) mod watchdog;
 
 pub(crate) use task::Task;
+pub(super) use tee::keep_result;
 
 use super::exec_environment::{MARK_PREFIX, PASSWORD};
 use super::failure::{Failure, complain};
@@ -17,7 +18,7 @@ use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, set_parent_process_de
 use std::fmt::Display;
 use std::fs::File;
 use std::hash::{BuildHasher, RandomState};
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 use std::ops::ControlFlow;
 use std::os::fd::OwnedFd;
 use std::os::unix::process::CommandExt;
@@ -25,7 +26,7 @@ use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
-use stderr::Tee;
+use tee::Tee;
 use watchdog::Watchdog;
 
 /// The time between SIGTERM and SIGKILL.
@@ -46,6 +47,15 @@ pub(crate) struct Runner {
     mark: String,
     runs: AtomicU64,
     watchdog: Watchdog,
+}
+
+/// A command that has run for a job.
+pub(crate) struct Finished {
+    pub(crate) status: ExitStatus,
+    /// The end of its standard error.
+    pub(crate) stderr: String,
+    /// The beginning of its standard output, if that was asked for.
+    pub(crate) stdout: Vec<u8>,
 }
 
 impl Runner {
@@ -73,19 +83,34 @@ impl Runner {
 
     /// Runs the command to its end. Meanwhile it calls `tick`, which can have it terminated. Fails if the command can't be run.
     pub(crate) fn run(&self, task: &Task, tick: impl FnMut() -> ControlFlow<()>) -> Result<ExitStatus, Failure> {
-        self.judge(task, self.run_watched(task, Stdio::inherit(), tick))
+        self.judge(task, self.run_watched(task, self.stdout(), Stdio::inherit(), tick))
     }
 
-    /// As [`Runner::run`]. It also returns the end of the command's standard error, which passes through.
-    pub(crate) fn run_noting(
+    /// As [`Runner::run`], and it keeps a part of what passes through. Without `keeps_stdout` the command writes to our
+    /// standard output itself, which may be a terminal.
+    pub(crate) fn run_job(
         &self,
         task: &Task,
+        keeps_stdout: bool,
         mut tick: impl FnMut() -> ControlFlow<()>,
-    ) -> Result<(ExitStatus, String), Failure> {
-        let (tee, pipe) = Tee::start().map_err(|error| cannot_run(&self.script, error))?;
-        let status = self.run_watched(task, pipe.into(), &mut tick);
-        let end = tee.finish(|| _ = tick());
-        Ok((self.judge(task, status)?, end))
+    ) -> Result<Finished, Failure> {
+        let cannot_run = |error| cannot_run(&self.script, error);
+        let (of_stderr, stderr) = Tee::start(Box::new(io::stderr()), tee::keep_reason).map_err(cannot_run)?;
+        let (mut of_stdout, mut stdout) = (None, self.stdout());
+        if keeps_stdout {
+            let out: Box<dyn Write + Send> =
+                if self.prints_to_stderr { Box::new(io::stderr()) } else { Box::new(io::stdout()) };
+            let (tee, pipe) = Tee::start(out, keep_result).map_err(cannot_run)?;
+            (of_stdout, stdout) = (Some(tee), pipe.into());
+        }
+        let status = self.run_watched(task, stdout, stderr.into(), &mut tick);
+        let stdout = of_stdout.map(|tee| tee.finish(|| _ = tick())).unwrap_or_default();
+        let stderr = tee::reason(&of_stderr.finish(|| _ = tick()));
+        Ok(Finished { status: self.judge(task, status)?, stderr, stdout })
+    }
+
+    fn stdout(&self) -> Stdio {
+        if self.prints_to_stderr { io::stderr().into() } else { Stdio::inherit() }
     }
 
     fn judge(&self, task: &Task, status: io::Result<ExitStatus>) -> Result<ExitStatus, Failure> {
@@ -102,10 +127,16 @@ impl Runner {
         Err(cannot_run(&self.script, format_args!("{reason}, at {}", task.name.describe())))
     }
 
-    fn run_watched(&self, task: &Task, stderr: Stdio, tick: impl FnMut() -> ControlFlow<()>) -> io::Result<ExitStatus> {
+    fn run_watched(
+        &self,
+        task: &Task,
+        stdout: Stdio,
+        stderr: Stdio,
+        tick: impl FnMut() -> ControlFlow<()>,
+    ) -> io::Result<ExitStatus> {
         let run = self.runs.fetch_add(1, Ordering::Relaxed);
         self.watchdog.tell(format_args!("begin {run}"));
-        let status = self.spawn(task, run, stderr).and_then(|child| {
+        let status = self.spawn(task, run, stdout, stderr).and_then(|child| {
             self.watchdog.tell(format_args!("group {run} {}", child.id()));
             let family = Family::new(Some(Pid::from_child(&child)), &self.mark, run);
             self.supervise(child, family, tick)
@@ -114,18 +145,16 @@ impl Runner {
         status
     }
 
-    fn spawn(&self, task: &Task, run: u64, stderr: Stdio) -> io::Result<Child> {
+    fn spawn(&self, task: &Task, run: u64, stdout: Stdio, stderr: Stdio) -> io::Result<Child> {
         let mut command = without_password("sh");
         command.env(&self.mark, run.to_string());
         // In a process group of its own the command doesn't get the signals that a terminal sends to us.
-        command.args(["-c", &self.script]).stdin(task.input(self.adds_newline)?).stderr(stderr).process_group(0);
+        command.args(["-c", &self.script]).stdin(task.input(self.adds_newline)?).process_group(0);
+        command.stdout(stdout).stderr(stderr);
         if let [first, others @ ..] = &task.set_environment(&mut command)[..] {
             let others = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
             let why = "too large for the environment, or with a zero byte";
             complain(self.verb, format_args!("{}: leaving out {first}{others}: {why}", task.name.describe()));
-        }
-        if self.prints_to_stderr {
-            command.stdout(io::stderr());
         }
         // The watchdog does the same for the command's children, a moment later.
         let end_with_parent = || {

@@ -8,13 +8,14 @@ use super::positions::{Bound, MessageName};
 use super::progress::{self, Unit};
 use super::scan::Scan;
 use super::table::Table;
-use super::{escape, hints, time};
+use super::{escape, hints, time, values};
 use crate::exit;
 use crate::job_steps::object;
 use plimsoll_client::JobName;
 use plimsoll_client::{Client, Code, FoundJobs, JobSearch, JobState, JobStep, Position};
 use std::cmp::Ordering;
 use std::io::Write;
+use std::time::{Duration, Instant};
 
 /// Tell what has become of a job
 #[derive(clap::Args, Debug)]
@@ -24,6 +25,7 @@ use std::io::Write;
 Examples:
   plimsoll job order-158 @orders
   plimsoll job 2:17 @orders
+  plimsoll job order-158 @orders --wait 30s --result
   plimsoll job --key customer-17 @orders --last 3
 
 For each work queue it prints one of: scheduled, blocked, ready, running, retrying, done, cancelled, replaced (by a \
@@ -32,7 +34,8 @@ If a failed job was retried, the next row is its retry.
 
 A position, or an id that the topic still remembers, is found at once. For anything else the topic is read.
 
-Exit codes: 0 found, whatever its state, 8 nothing found, 1 the broker answered ERR, 2 usage, 6 cannot connect."
+Exit codes: 0 found, whatever its state, 7 it has not ended within --wait, 8 nothing found, or no result for \
+--result, 1 the broker answered ERR, 2 usage, 6 cannot connect."
 )]
 pub(crate) struct Args {
     /// A position such as 2:17, an offset, or else an id, a key or what XADD has returned
@@ -49,6 +52,12 @@ pub(crate) struct Args {
     /// Only this work queue
     #[arg(long, value_name = "QUEUE")]
     queue: Option<String>,
+    /// Wait so long until the job has ended, in --queue or in all queues
+    #[arg(long, value_name = "TIME", value_parser = values::duration)]
+    wait: Option<Duration>,
+    /// Print only its result, byte for byte. The queue needs --keep-results
+    #[arg(long, conflicts_with = "json")]
+    result: bool,
     /// Print an array of JSON objects
     #[arg(long)]
     json: bool,
@@ -57,14 +66,11 @@ pub(crate) struct Args {
 }
 
 pub(crate) fn run(args: Args) -> i32 {
-    match show(&args) {
-        Ok(false) => exit::NOT_FOUND,
-        shown => exit_code("job", shown.map(drop)),
-    }
+    show(&args).unwrap_or_else(|failure| exit_code("job", Err(failure)))
 }
 
-/// Returns whether it has found the job.
-fn show(args: &Args) -> Result<bool, Failure> {
+/// Returns the exit code.
+fn show(args: &Args) -> Result<i32, Failure> {
     let (mut client, topic) = (args.at.connection.connect_to_logs()?, args.at.topic.as_str());
     let found = find(&mut client, args);
     if !found.as_ref().is_ok_and(|steps| !steps.is_empty()) {
@@ -80,8 +86,19 @@ fn show(args: &Args) -> Result<bool, Failure> {
         }
         _ => {}
     }
-    let mut out = output();
-    if args.json {
+    if args.wait.is_some() || args.result {
+        steps = await_end(&mut client, args, steps)?;
+    }
+    let is_late = args.wait.is_some() && steps.iter().any(|step| !step.state.has_ended());
+    if is_late {
+        complain("job", "it has not ended yet; ask again, or raise --wait");
+    }
+    let (mut out, mut is_found) = (output(), !steps.is_empty());
+    if args.result {
+        let result = if is_found && !is_late { only_result(&steps)? } else { None };
+        is_found = result.is_some();
+        out.write_all(result.unwrap_or_default())?;
+    } else if args.json {
         writeln!(out, "{}", escape::json(&steps.iter().map(object).collect::<serde_json::Value>()))?;
     } else if !steps.is_empty() {
         let mut table = Table::new(&["job", "queue", "state", "details"]);
@@ -94,7 +111,54 @@ fn show(args: &Args) -> Result<bool, Failure> {
         table.print(&mut out)?;
     }
     out.flush()?;
-    Ok(!steps.is_empty())
+    Ok(match (is_late, is_found) {
+        (true, _) => exit::UNKNOWN,
+        (false, true) => 0,
+        (false, false) => exit::NOT_FOUND,
+    })
+}
+
+/// Asks again for each job that has not ended, or whose result was omitted for those of others.
+fn await_end(client: &mut Client, args: &Args, found: Vec<JobStep>) -> Result<Vec<JobStep>, Failure> {
+    let (begun, mut steps) = (Instant::now(), Vec::new());
+    for step in found {
+        if step.state.has_ended() && step.result_state.as_deref() != Some("omitted") {
+            steps.push(step);
+            continue;
+        }
+        let left = args.wait.unwrap_or_default().saturating_sub(begun.elapsed());
+        steps.extend(client.await_job(&args.at.topic, JobName::Position(step.position), Some(&step.queue), left)?);
+    }
+    Ok(steps)
+}
+
+/// `None`: there is none, and it has said why.
+fn only_result(steps: &[JobStep]) -> Result<Option<&[u8]>, Failure> {
+    let results = Vec::from_iter(steps.iter().filter_map(|step| step.result.as_deref()));
+    if results.len() > 1 {
+        let advice = "name one job by its position, and its queue with --queue";
+        return Err(Failure::Usage(format!("there are {} results; {advice}", results.len())));
+    }
+    for step in steps.iter().filter(|step| results.is_empty() && step.retry.is_none()) {
+        let why = match (step.state, result_note(step)) {
+            (_, Some(note)) => note,
+            (JobState::Done, None) => "that queue keeps none; turn on --keep-results with `queue alter`".to_owned(),
+            (state, None) if state.has_ended() => format!("its state is {} ({})", state.as_str(), details(step)),
+            (state, None) => format!("it is {}; add --wait", state.as_str()),
+        };
+        complain("job", format_args!("{} has no result in {}: {}", step.position, step.queue, escape::text(why)));
+    }
+    Ok(results.first().copied())
+}
+
+fn result_note(step: &JobStep) -> Option<String> {
+    Some(match (step.result_state.as_deref()?, step.result.as_deref()) {
+        (_, Some([])) => "empty result".to_owned(),
+        (_, Some(result)) => format!("result: {}", super::job_error::brief(&String::from_utf8_lossy(result))),
+        ("dropped", None) => "its result was dropped for lack of room".to_owned(),
+        ("omitted", None) => "--result prints its result".to_owned(),
+        (_, None) => "its result has expired, or was not stored".to_owned(),
+    })
 }
 
 fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
@@ -153,7 +217,7 @@ fn offset_in_redis_id(name: &str) -> Option<u64> {
 
 fn search(client: &mut Client, topic: &str, logs: Vec<Log>, requested: JobSearch<'_>) -> Result<Vec<JobStep>, Failure> {
     let [start, end] = ["start", "end"].map(|word| word.parse::<Bound>().expect("it is a place"));
-    let scans = Scan::plan(client, logs, start, end, std::time::Duration::ZERO)?;
+    let scans = Scan::plan(client, logs, start, end, Duration::ZERO)?;
     let progress = progress::begin("job", Unit::Messages, scans.iter().map(Scan::size).sum());
     let show_progress = |reached: Position| {
         let read_of = |scan: &Scan| match scan.log.partition.cmp(&reached.partition) {
@@ -221,6 +285,8 @@ fn details(step: &JobStep) -> String {
         Some(count @ 2..) => parts.push(format!("{count} deliveries")),
         _ => {}
     }
+    parts.extend(step.progress.as_deref().map(|text| format!("progress: {}", super::job_error::brief(text))));
+    parts.extend(result_note(step));
     let error = step.error.as_ref().or(step.reason.as_ref());
     parts.extend(error.map(|error| format!("last error: {}", super::job_error::brief(error))));
     if parts.is_empty() { "-".to_owned() } else { parts.join(", ") }

@@ -8,6 +8,7 @@ mod ids;
 mod keys;
 mod list;
 mod paging;
+mod progress;
 mod redrive;
 mod run_now;
 mod scheduled;
@@ -66,6 +67,7 @@ enum Verb {
     Pending(PendingArgs),
     Scheduled(scheduled::ListArgs),
     Done(done::Args),
+    Progress(progress::Args),
     Cancel(scheduled::CancelArgs),
     Run(run_now::Args),
     Failed(failed::ListArgs),
@@ -146,6 +148,7 @@ pub(crate) fn run(args: Args) -> i32 {
         Verb::Settings(args) => exit_code("queue settings", settings::show(&args)),
         Verb::Scheduled(args) => exit_code("queue scheduled", scheduled::list(&args)),
         Verb::Done(args) => exit_code("queue done", done::list(&args)),
+        Verb::Progress(args) => exit_code("queue progress", progress::tell(&args)),
         Verb::Cancel(args) => exit_code_of_each("queue cancel", scheduled::cancel(&args)),
         Verb::Run(args) => exit_code_of_each("queue run", run_now::run_now(&args)),
         Verb::Delete(args) => exit_code("queue delete", delete(&args)),

@@ -19,7 +19,7 @@ pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, HttpError> {
     parse_as(body, Content::Any)
 }
 
-/// Reads a body in which only the values and keys of messages may be any JSON.
+/// Reads a body in which only results, and the values and keys of messages, may be any JSON.
 pub(super) fn parse_with_messages<T: DeserializeOwned>(body: &[u8]) -> Result<T, HttpError> {
     parse_as(body, Content::Messages)
 }

@@ -14,7 +14,7 @@ const VALUES_MAX: usize = 1 << 17;
 pub(super) enum Content {
     /// As a tree of any JSON.
     Any,
-    /// As structs, in which each `value` and `key` stays text.
+    /// As structs, in which each `value`, `key` and `result` stays text.
     Messages,
 }
 
@@ -62,7 +62,7 @@ impl Counter<'_> {
 #[derive(Deserialize)]
 #[serde(field_identifier, rename_all = "lowercase")]
 enum Field {
-    #[serde(rename = "value", alias = "key")]
+    #[serde(rename = "value", alias = "key", alias = "result")]
     Payload,
     #[serde(other)]
     Other,

@@ -13,7 +13,7 @@
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
 //! | ACLs, SCRAM users, a reader of `__consumer_offsets` | `provisioning.rs`, `administrators.rs`, `monitor.rs` |
 //! | limits of queues, schedules, priorities | `limits.rs`, `recurring.rs`, `priorities.rs` |
-//! | turns and debounce by key | `turns.rs`, `debounce.rs`, `own_queue.rs` |
+//! | turns and debounce by key, results | `turns.rs`, `debounce.rs`, `results.rs`, `own_queue.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
 //! | how some runs end | `review.rs`, `pressure.rs`, `detection.rs` |
@@ -52,6 +52,7 @@ mod process;
 mod provisioning;
 mod recurring;
 mod resident;
+mod results;
 mod review;
 mod schedule;
 mod state;

@@ -31,6 +31,15 @@ impl OwnQueue {
     pub(super) fn held_of(&self, key: char) -> usize {
         self.held.iter().filter(|job| job.value.starts_with(key)).count()
     }
+
+    /// The value and the position of the job that the worker has had for the longest.
+    pub(super) fn oldest_held(&self) -> Option<(String, String)> {
+        self.held.front().map(|job| (job.value.clone(), job.position.clone()))
+    }
+
+    pub(super) fn give_up(&mut self) {
+        self.is_given_up = true;
+    }
 }
 
 impl World {
@@ -58,7 +67,9 @@ impl World {
                 }
             }
             world.dice.scope = scope;
-            world.command(queue.worker, &format!("DELETE @{}", queue.topic))?;
+            for suffix in ["", ".results"] {
+                world.command(queue.worker, &format!("DELETE @{}{suffix}", queue.topic))?;
+            }
             world.machine.disconnect(queue.worker);
             Ok(())
         })
@@ -84,10 +95,30 @@ impl World {
         if !self.dice.percent("a crash", self.plan.against(Hazard::PowerLoss, 15)) {
             return Ok(None);
         }
+        self.lose_power(queue).map(Some)
+    }
+
+    /// Sends a request as [`World::end_own`] does, and loses power after so many steps of it.
+    pub(super) fn crash_during(&mut self, queue: &mut OwnQueue, verb: &str, words: &str, steps: u64) -> Flow {
+        let Some(HeldJob { position, .. }) = queue.held.front() else { return Ok(()) };
+        self.machine.send(queue.worker, &format!("{verb} @{} q {position} {words}\n", queue.topic));
+        self.observe()?;
+        let last = self.trace.steps + steps;
+        self.run_until(1, |world| world.trace.steps >= last)?;
+        self.lose_power(queue).map(drop)
+    }
+
+    fn lose_power(&mut self, queue: &mut OwnQueue) -> Flow<Vec<String>> {
         self.crash(Hazard::PowerLoss);
         self.recover_fully()?;
         queue.worker = self.worker_of_whole_topics()?;
-        Ok(Some(queue.held.drain(..).map(|job| job.value).collect()))
+        Ok(queue.held.drain(..).map(|job| job.value).collect())
+    }
+
+    /// The reply to JOB, with all its details.
+    pub(super) fn story_of_own(&mut self, queue: &mut OwnQueue, position: &str) -> Flow<Option<String>> {
+        self.ask_own(queue, "ENABLE partitions job-details")?;
+        self.ask_own(queue, &format!("JOB @{} {position}", queue.topic))
     }
 
     /// Returns the values of the jobs that the worker gets.

@@ -87,6 +87,7 @@ const INCIDENTS: &[Incident] = &[
     incident("jobs have priorities", |it| if it.has_priorities { 15 } else { 0 }, World::jobs_have_priorities),
     incident("keys take turns", |it| if it.has_keyed_queues { 10 } else { 0 }, World::keys_take_turns),
     incident("jobs are debounced", |it| if it.has_keyed_queues { 10 } else { 0 }, World::jobs_are_debounced),
+    incident("jobs have results", |it| if it.has_keyed_queues { 10 } else { 0 }, World::jobs_have_results),
 ];
 
 impl World {

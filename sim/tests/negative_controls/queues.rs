@@ -109,3 +109,27 @@ pub(super) fn parked_jobs_outlast_checkpoints(planted: Option<Planted>) -> bool 
     h.kill_and_restart(config);
     work_on_key(&mut h, 'a').len() == 30
 }
+
+/// The queues `q` and `other` have confirmed the same job, each with its name as the result.
+fn with_results(planted: Option<Planted>) -> (Harness, Config) {
+    let (mut h, config) = started(planted);
+    ask(&mut h, &["OPEN q start keep-results-ms=60000", "OPEN other start keep-results-ms=60000", "PUB DURABLE a"]);
+    for queue in ["q", "other"] {
+        ask(&mut h, &[&format!("RESERVE {queue} 1 0 1000"), &format!("CONFIRM {queue} 0 result={queue}")]);
+    }
+    (h, config)
+}
+
+fn has_own_result(h: &mut Harness) -> bool {
+    ask(h, &["ENABLE job-details", "JOB 0 queue=q"]).contains(" result=q\n")
+}
+
+pub(super) fn a_queue_has_its_own_results(planted: Option<Planted>) -> bool {
+    has_own_result(&mut with_results(planted).0)
+}
+
+pub(super) fn a_result_is_found_after_a_start(planted: Option<Planted>) -> bool {
+    let (mut h, config) = with_results(planted);
+    h.kill_and_restart(config);
+    has_own_result(&mut h)
+}

@@ -4,6 +4,7 @@ use super::status::{PendingState, PendingStatus, QueueLimit};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
+use bytes::Bytes;
 
 /// A job that was confirmed lately.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -15,6 +16,46 @@ pub(crate) struct DoneJob {
     pub(crate) ran_ms: Option<u32>,
     /// Who had its lease. Empty: nobody.
     pub(crate) worker: Rc<str>,
+    /// Its queue keeps results, and there was no room for this one.
+    pub(crate) is_result_dropped: bool,
+}
+
+/// The result that a CONFIRM brings.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum ConfirmedResult {
+    Value(Bytes),
+    TooLarge,
+}
+
+/// How to find the results of a queue that keeps them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ResultSource {
+    pub(crate) queue_id: u64,
+    pub(crate) keep_ms: u64,
+}
+
+/// The result of a job that is done, in a queue that keeps results.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum StepResult {
+    Stored(Bytes),
+    /// It is stored, but the reply has too many others.
+    Omitted,
+    /// There was no room for it.
+    Dropped,
+    /// It has expired or was never stored. After a restart that includes those that were dropped.
+    Missing,
+}
+
+impl StepResult {
+    /// The word for it in replies.
+    pub(crate) fn word(&self) -> &'static str {
+        match self {
+            StepResult::Stored(_) => "stored",
+            StepResult::Omitted => "omitted",
+            StepResult::Dropped => "dropped",
+            StepResult::Missing => "missing",
+        }
+    }
 }
 
 /// What one work queue knows of an offset, without reading any log.
@@ -24,6 +65,8 @@ pub(crate) struct JobInQueue {
     pub(crate) queue: String,
     pub(crate) stage: JobStage,
     pub(crate) is_paused: bool,
+    pub(crate) progress: Option<Rc<str>>,
+    pub(crate) results: Option<ResultSource>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -79,6 +122,9 @@ pub(crate) struct JobStep {
     pub(crate) state: JobState,
     /// Why it has to wait although it is ready.
     pub(crate) limited_by: Option<QueueLimit>,
+    /// What its running delivery has reported last.
+    pub(crate) progress: Option<Rc<str>>,
+    pub(crate) result: Option<StepResult>,
 }
 
 /// What holds back the jobs of one key in one partition.
@@ -165,6 +211,15 @@ impl JobState {
             JobState::Replaced => "replaced",
             JobState::Failed(_) => "failed",
             JobState::Unknown => "unknown",
+        }
+    }
+
+    /// Whether its queue will deliver it, or waits for its worker.
+    pub(crate) fn is_open(&self) -> bool {
+        match self {
+            JobState::Scheduled { .. } | JobState::Blocked { .. } | JobState::Ready => true,
+            JobState::Pending(pending) => pending.state != PendingState::Dying,
+            _ => false,
         }
     }
 

@@ -136,6 +136,8 @@ pub struct JobCounts {
     pub keys: u64,
     /// Jobs that later ones of their keys have replaced since the start.
     pub replaced: u64,
+    /// Jobs whose results were dropped for lack of room since the start.
+    pub dropped_results: u64,
     /// Why jobs that are ready have to wait.
     pub limited_by: Option<QueueLimit>,
 }

@@ -34,7 +34,7 @@ pub(crate) mod command {
     };
 }
 
-use crate::api::{Content, PartitionName, Publish, Reply, TopicPartition, TopicRef, name_of};
+use crate::api::{ConfirmedResult, Content, PartitionName, Publish, Reply, TopicPartition, TopicRef, name_of};
 use crate::error::{Code, KafkaError, RequestError};
 use crate::event::RECEIVED_BYTES_MAX;
 use alloc::boxed::Box;
@@ -268,7 +268,14 @@ impl Request {
             Request::Broker { command: BrokerCommand::Read { .. } } => Ok(Reply::no_messages()),
             Request::Broker { command: BrokerCommand::Await { .. } } => Ok(Reply::Ready(Vec::new())),
             Request::Broker { command: BrokerCommand::AwaitChange { .. } } => Ok(Reply::Watched { has_changed: false }),
-            Request::Jobs { command, .. } if let JobsCommand::AwaitDeadLetters = **command => Ok(Reply::Done),
+            Request::Jobs { command, .. }
+                if let JobsCommand::AwaitDeadLetters | JobsCommand::AwaitEnd { .. } = **command =>
+            {
+                Ok(Reply::Done)
+            }
+            Request::Jobs { command, .. } if let JobsCommand::FindResult { .. } = **command => {
+                Err(RequestError::new(Code::NoCopies, "the result of that job is not safely stored yet; ask again"))
+            }
             Request::Share { command, .. } if let ShareCommand::Acquire { .. } = **command => Ok(Reply::no_messages()),
             Request::KafkaGroup { command, .. } if let KafkaGroupCommand::AwaitStored { .. } = **command => {
                 Ok(Reply::MembersStored { is_durable: false })
@@ -300,6 +307,9 @@ impl Request {
                 bytes
             }
             Request::Queue { command, .. } => match command {
+                QueueCommand::Confirm { result: Some(result), .. } if let ConfirmedResult::Value(value) = &**result => {
+                    value.len() as u64
+                }
                 QueueCommand::Confirm { offsets, .. } | QueueCommand::Cancel { offsets } => 8 * offsets.len() as u64,
                 QueueCommand::Claim { claim, .. } => 8 * claim.only.len() as u64,
                 _ => 0,

@@ -6,9 +6,10 @@ use crate::access::Right;
 use crate::access::Right::{Consume, Manage, Observe};
 use crate::api;
 use crate::api::{
-    ConsumerStatus, JobInQueue, KeyBacklog, KeyWait, Level, Messages, PendingStatus, Publish, Reply, SeekTo, TopicRef,
-    WaitingKind, WaitingState,
+    ConfirmedResult, ConsumerStatus, JobInQueue, KeyBacklog, KeyWait, Level, Messages, PendingStatus, Publish, Reply,
+    SeekTo, TopicRef, WaitingKind, WaitingState,
 };
+use crate::format::job_result::{JobResult, ResultName};
 use crate::ordered::OrderedSet;
 use crate::queue_settings::{QueueChange, QueueSettings};
 use alloc::boxed::Box;
@@ -60,6 +61,8 @@ commands! {
         any: bool,
         /// `None`: `DURABLE`, which the reply does not say.
         level: Option<Level>,
+        /// That of the only job. A queue without `keep-results` ignores it.
+        result: Option<Box<ConfirmedResult>>,
     } verb "CONFIRM", needs Consume, returns u64 { Reply::Confirmed { count, .. } => count };
 
     /// Gives a message back. Without a delay, the queue's `retry-ms` applies. `error`: why the delivery has failed.
@@ -74,6 +77,9 @@ commands! {
 
     /// Makes a message due that is scheduled, or waits for a retry.
     Promote { offset: u64 } verb "PROMOTE", needs Consume, changes true;
+
+    /// Notes how far a running job is.
+    Progress { offset: u64, text: String } verb "PROGRESS", needs Consume;
 
     /// Renews a lease. Without a length, the queue's `lease-ms` applies.
     Extend { offset: u64, lease_ms: Option<u64> } verb "EXTEND", needs Consume;
@@ -130,6 +136,13 @@ commands! {
 
     /// What each work queue knows of the job at this offset.
     LocateJob { offset: u64 } verb "JOB", needs Observe, returns Vec<JobInQueue> { Reply::JobInQueues(all) => all };
+
+    /// The latest result with this name that the jobs of the topic have.
+    FindResult { name: ResultName }
+        verb "JOB", needs Consume, returns Option<Box<JobResult>> { Reply::JobResult(result) => result };
+
+    /// Waits until the job is confirmed or a dead letter, and at most so long.
+    AwaitEnd { queue: String, offset: u64, wait_ms: u64 } verb "JOB", needs Observe;
 
     /// What holds back the jobs of the key with this hash.
     FindWait { queue: String, key: u64 } verb "JOB", needs Observe, returns KeyWait { Reply::KeyWait(wait) => wait };

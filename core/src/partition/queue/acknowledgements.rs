@@ -67,7 +67,7 @@ impl Queue {
         }
         if !accepted.is_empty() {
             match self.ledger.append_confirmation(cx, &accepted) {
-                JournalAppend::At(at) => self.finish(cx, topic, &accepted, at),
+                JournalAppend::At(at) => self.finish(cx, topic, &accepted, at, false),
                 JournalAppend::Later => return Ok(Some(self.ledger.wait_for_space(cx))),
                 JournalAppend::Full => return Err(self.no_space()),
             }

@@ -446,6 +446,7 @@ impl Queue {
         meta: bool,
     ) {
         topic.delivered += messages.count();
+        self.running.delivered(self.ledger.leases(), &messages, self.settings.keep_results_ms().is_some());
         let reply = Reply::Messages { messages, meta };
         if offsets.is_empty() {
             return cx.outbox.answer(op.id, reply);

@@ -20,6 +20,7 @@ pub(super) struct DoneJobs {
     /// The oldest first.
     latest: VecDeque<DoneJob>,
     count: u64,
+    dropped_results: u64,
     /// The same bytes count as state, and towards the limit of all lists (P13).
     memory: [Reservation; 2],
 }
@@ -27,12 +28,17 @@ pub(super) struct DoneJobs {
 impl DoneJobs {
     pub(super) fn new(memory: &Memory) -> DoneJobs {
         let memory = [memory.part(MemoryCategory::State), memory.part_for_done_jobs()];
-        DoneJobs { latest: VecDeque::new(), count: 0, memory }
+        DoneJobs { latest: VecDeque::new(), count: 0, dropped_results: 0, memory }
     }
 
     /// How many were confirmed since the start.
     pub(super) fn count(&self) -> u64 {
         self.count
+    }
+
+    /// How many of those had no room for their results.
+    pub(super) fn dropped_results(&self) -> u64 {
+        self.dropped_results
     }
 
     pub(super) fn newest_first(&self) -> impl Iterator<Item = &DoneJob> {
@@ -80,6 +86,7 @@ impl DoneBatch<'_> {
     #[inline]
     pub(super) fn add(&mut self, job: DoneJob) {
         self.list.count += 1;
+        self.list.dropped_results += u64::from(job.is_result_dropped);
         if self.list.latest.len() == JOBS_MAX {
             self.list.latest.pop_front();
         }
@@ -112,6 +119,7 @@ mod tests {
                     deliveries: 1,
                     ran_ms: None,
                     worker: "host:1".into(),
+                    is_result_dropped: false,
                 });
             }
             assert_eq!((list.count(), list.newest_first().next().map(|job| job.offset)), (1500, Some(1499)));

@@ -36,6 +36,8 @@ pub(crate) struct Confirmation {
     pub(crate) journal: LogHandle,
     pub(crate) record: Vec<u8>,
     offsets: Vec<Offset>,
+    /// The transaction stores the results of its jobs.
+    pub(crate) has_results: bool,
 }
 
 impl Queue {
@@ -79,25 +81,41 @@ impl Queue {
         };
         self.log().gather(&mut op.caller.usage().batch);
         self.log().wait(Level::Durable, at, op.id, answer);
-        self.finish(cx, topic, &offsets, at);
+        self.finish(cx, topic, &offsets, at, self.settings.keep_results_ms().is_some());
         Ok(HandlerOutcome::Pending)
     }
 
     /// Finishes the messages that the journal confirms at the offset `at`, and lists them as done.
-    pub(super) fn finish(&mut self, cx: &mut Context, topic: &PartitionState, offsets: &[Offset], at: Offset) {
+    /// `is_result_dropped`: their results should have been stored with that record.
+    pub(super) fn finish(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        offsets: &[Offset],
+        at: Offset,
+        is_result_dropped: bool,
+    ) {
         let (now, at_ms) = (cx.now(), cx.io.now().wall_ms);
         let mut done = self.done.add_batch(&cx.memory);
         let mut named: Option<(Option<Consumer>, Rc<str>)> = None;
-        self.ledger.confirm(offsets, at, now, |offset, LastRun { deliveries, consumer, began }| {
+        self.ledger.confirm(offsets, at, now, |offset, run| {
+            let (ran_ms, LastRun { deliveries, consumer, .. }) = (run.ran_ms(now), run);
             named.take_if(|(before, _)| *before != consumer);
             let (_, worker) = named.get_or_insert_with(|| {
                 let worker = consumer.as_ref().map_or_else(Rc::default, |consumer| self.callers.name_of(consumer));
                 (consumer, worker)
             });
-            let ran_ms = began.map(|began| now.ms_since(began).try_into().unwrap_or(u32::MAX));
-            done.add(DoneJob { offset: offset.0, at_ms, deliveries, ran_ms, worker: worker.clone() });
+            done.add(DoneJob {
+                offset: offset.0,
+                at_ms,
+                deliveries,
+                ran_ms,
+                worker: worker.clone(),
+                is_result_dropped,
+            });
         });
         drop(done);
+        self.jobs_ended(cx, offsets);
         self.wake(cx, topic);
     }
 
@@ -140,7 +158,7 @@ impl Queue {
             return Err(self.no_space());
         }
         let record = Ledger::encode_confirmation(&offsets);
-        Ok(Ok(Confirmation { journal: self.log().clone(), record, offsets }))
+        Ok(Ok(Confirmation { journal: self.log().clone(), record, offsets, has_results: false }))
     }
 
     /// Carries it out, and returns the number of its messages. There must be room in the journal.
@@ -155,7 +173,7 @@ impl Queue {
             "no message is confirmed between the check of a transaction and its record (P21)"
         );
         let at = Offset(self.log().put_value(Kind::QueueOperation, &part.record));
-        self.finish(cx, topic, &part.offsets, at);
+        self.finish(cx, topic, &part.offsets, at, !part.has_results && self.settings.keep_results_ms().is_some());
         part.offsets.len() as u64
     }
 
@@ -230,25 +248,34 @@ impl Queue {
             return Err(RequestError::new(Code::BadRequest, message));
         }
         self.check_may_end_lease(op, offset, "nothing was rejected")?;
-        self.ledger.flush(cx);
         // Otherwise the letter would have the error of an earlier delivery.
-        let error = error.unwrap_or("rejected by its worker");
+        let at = match self.record_rejection(cx, offset, error.unwrap_or("rejected by its worker"))? {
+            Ok(at) => at,
+            Err(wait) => return Ok(wait),
+        };
+        cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
+        self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
+        self.advance(cx, topic);
+        Ok(HandlerOutcome::Pending)
+    }
+
+    /// Makes a pending job a dead letter, and returns the offset of that record. The inner error is what the operation
+    /// has to wait for.
+    pub(super) fn record_rejection(
+        &mut self,
+        cx: &mut Context,
+        offset: Offset,
+        error: &str,
+    ) -> Result<Result<Offset, HandlerOutcome>, RequestError> {
+        self.ledger.flush(cx);
         // A request that has waited for room comes here again. Its record would fill each new segment, for ever.
-        if self.leases().error(offset) != Some(error) {
-            match self.ledger.append_error(cx, offset, error) {
-                JournalAppend::At(_) => {}
-                JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
-                JournalAppend::Full => return Err(self.no_space_for("the failure", "nothing was rejected")),
-            }
-        }
-        match self.ledger.reject(cx, offset) {
-            JournalAppend::At(at) => {
-                cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
-                self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
-                self.advance(cx, topic);
-                Ok(HandlerOutcome::Pending)
-            }
-            JournalAppend::Later => Ok(self.ledger.wait_for_space(cx)),
+        let refused = match self.leases().error(offset) == Some(error) {
+            true => None,
+            false => Some(self.ledger.append_error(cx, offset, error)).filter(|it| !matches!(it, JournalAppend::At(_))),
+        };
+        match refused.unwrap_or_else(|| self.ledger.reject(cx, offset)) {
+            JournalAppend::At(at) => Ok(Ok(at)),
+            JournalAppend::Later => Ok(Err(self.ledger.wait_for_space(cx))),
             JournalAppend::Full => Err(self.no_space_for("the failure", "nothing was rejected")),
         }
     }
@@ -348,7 +375,12 @@ impl Queue {
     }
 
     /// Fails unless the caller has a lease for each of these messages.
-    fn check_reserved(&mut self, op: &Operation, offsets: &[Offset], consequence: &str) -> Result<(), RequestError> {
+    pub(super) fn check_reserved(
+        &mut self,
+        op: &Operation,
+        offsets: &[Offset],
+        consequence: &str,
+    ) -> Result<(), RequestError> {
         let consumer = op.caller.consumer();
         if offsets.iter().all(|offset| self.leases().holder(*offset) == Some(&consumer)) {
             return Ok(());

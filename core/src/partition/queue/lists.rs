@@ -82,6 +82,7 @@ impl Queue {
             stuck_workers: self.leases().still_running().stuck_workers(),
             keys: self.leases().backlog().waiting_keys(),
             replaced: self.ledger.replaced(),
+            dropped_results: self.done.dropped_results(),
             limited_by: self
                 .limits
                 .reached_limit(self.load(), cx.now())
@@ -197,7 +198,13 @@ impl Queue {
                 }
             }
         };
-        JobInQueue { queue: self.name.escaped().into(), stage, is_paused: self.is_paused(topic) }
+        JobInQueue {
+            queue: self.name.escaped().into(),
+            stage,
+            is_paused: self.is_paused(topic),
+            progress: self.running.progress(job).filter(|_| self.leases().holder(job).is_some()),
+            results: self.result_source(),
+        }
     }
 
     // ---- keys ----

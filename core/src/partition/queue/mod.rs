@@ -15,6 +15,7 @@
 //! | `lone_jobs.rs` | `LoneJobs` | the jobs that run alone, so that they fail no others |
 //! | `callers.rs`, `named_consumers.rs` | `Callers`, `NamedConsumers` | who consumes |
 //! | `holds.rs` | `Holds` | the dead letters that a script is publishing again |
+//! | `running_jobs.rs` | `RunningJobs` | the progress and the ids of the jobs that run |
 //! | `done_jobs.rs` | `DoneJobs` | the latest confirmations |
 //! | `settings.rs`, `key_rules.rs`, `name.rs` | `StoredSettings`, `KeyRules`, `QueueName` | `queue.toml`, and the name |
 //!
@@ -26,6 +27,7 @@
 //! | `leases.rs` | CONFIRM, ABORT, RELEASE, REJECT, EXTEND, STEAL and BUSY |
 //! | `acknowledgements.rs` | the same for share groups |
 //! | `waiting.rs` | CANCEL and PROMOTE, and what retries need |
+//! | `results.rs` | PROGRESS, and what results need |
 //! | `reset.rs` | moves and resets |
 //! | `lists.rs` | QUEUES, PENDING, WAITING, CONSUMERS, DONE and BACKLOGS |
 //! | `configure.rs` | CONFIGURE |
@@ -51,7 +53,9 @@ mod overdue;
 mod reads;
 mod refill;
 mod reset;
+mod results;
 mod run_times;
+mod running_jobs;
 mod screening;
 mod seeing;
 mod settings;
@@ -61,6 +65,7 @@ mod waiting;
 pub(crate) use leases::Confirmation;
 pub(crate) use lone_jobs::WorkerLoad;
 pub(super) use reads::{ClaimRequest, ReserveRequest};
+pub(crate) use results::KeptResults;
 pub(super) use settings::{check_effect, check_settings};
 
 use super::topic::PartitionState;
@@ -91,6 +96,7 @@ use look_ahead::LookAhead;
 use name::QueueName;
 use named_consumers::NamedConsumers;
 use reads::DeliveryReads;
+use running_jobs::RunningJobs;
 use settings::StoredSettings;
 
 /// The connections of a worker that has died end one by one. Its jobs wait so long, or they would go to the last ones.
@@ -116,7 +122,10 @@ pub(super) struct Queue {
     callers: Callers,
     members: NamedConsumers,
     holds: Holds,
+    running: RunningJobs,
     done: DoneJobs,
+    /// Until then an operation may wait for the end of one of its jobs.
+    watched_until: Instant,
     timer: Option<Instant>,
     last_turn: u64,
 }
@@ -146,7 +155,9 @@ impl Queue {
             callers: Callers::new(key),
             members: NamedConsumers::new(cx),
             holds: Holds::default(),
+            running: RunningJobs::new(&cx.memory, key),
             done: DoneJobs::new(&cx.memory),
+            watched_until: Instant::ZERO,
             timer: None,
             last_turn: 0,
         };
@@ -219,7 +230,7 @@ impl Queue {
     /// Whether nothing works on it any more.
     pub(super) fn can_close(&self) -> bool {
         let is_reading = !self.reads.is_empty() || self.dead_letters.is_reading() || self.look_ahead.is_reading();
-        self.log().can_close() && !is_reading && !self.settings.is_storing()
+        self.log().can_close() && !is_reading && !self.running.is_reading() && !self.settings.is_storing()
     }
 
     /// The operations that wait for space in the journal with their replies ready.
@@ -259,6 +270,8 @@ impl Queue {
             self.advance(cx, topic);
         } else if self.look_ahead.resume(cx, &mut self.ledger, task) {
             self.looked_ahead(cx, topic);
+        } else if self.running.resume(self.ledger.leases(), task) {
+            topic.wake(cx, &WakeCondition::Reads(self.key()));
         } else if let Some((configure, result)) = self.settings.resume(task) {
             self.settings_stored(cx, topic, configure, result);
         }
@@ -351,6 +364,7 @@ impl Queue {
     /// The message at this offset is durable in the dead-letter topic.
     pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &mut PartitionState, offset: Offset) {
         self.dead_letters.finish(cx, &mut self.ledger, offset);
+        self.jobs_ended(cx, &[offset]);
         topic.wake(cx, &WakeCondition::DeadLetter(topic.id()));
         self.advance(cx, topic);
     }
@@ -372,6 +386,7 @@ impl Queue {
     /// timer.
     pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.ledger.record_ended_leases(cx, &self.callers);
+        self.running.forget_if_none_pending(self.ledger.leases());
         self.ledger.leases_mut().end_delays_below(topic.log.start(), cx.now());
         self.dead_letters.advance(cx, topic, &self.ledger);
         self.look_ahead.advance(cx, topic, &mut self.ledger, &self.name);

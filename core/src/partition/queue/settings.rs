@@ -5,8 +5,8 @@ use super::ledger::Backoff;
 use crate::context::Context;
 use crate::context::tasks::Tasks;
 use crate::error::{ErrorKind, RequestError};
-use crate::format::layout;
 use crate::format::topic_file::TopicToml;
+use crate::format::{layout, names};
 use crate::io::{LogKey, StorageError, TaskId, TaskOwner};
 use crate::log::LogHandle;
 use crate::operation::{Caller, Operation};
@@ -32,6 +32,12 @@ impl StoredSettings {
     #[inline]
     pub(super) fn toml(&self) -> &TopicToml {
         &self.toml
+    }
+
+    /// `None`: the queue keeps no results.
+    #[inline]
+    pub(super) fn keep_results_ms(&self) -> Option<u64> {
+        self.toml.queue.get(QueueSetting::KeepResultsMs).filter(|ms| *ms > 0)
     }
 
     pub(in crate::partition) fn key_rules(&self) -> KeyRules {
@@ -179,6 +185,8 @@ pub(in crate::partition) fn check_settings(
         (QueueSetting::Order, "the topic has priorities, which would break order=key".into())
     } else if settings.get(QueueSetting::DebounceMs).is_some() && topic.priority().is_some() {
         (QueueSetting::DebounceMs, "the topic has priorities, so debounce can't tell the latest job of a key".into())
+    } else if is_over(QueueSetting::KeepResultsMs, 0) && !names::is_escaped(&layout::results(topic.topic_name())) {
+        (QueueSetting::KeepResultsMs, "the name of the topic is too long to add .results to it".into())
     } else if layout::is_of_dead_letters(&topic.name)
         && let Some(setting) = first_over([QueueSetting::MaxDeliveries, QueueSetting::ExpireMs], 0)
     {

@@ -3,8 +3,8 @@
 
 use crate::api::{
     DoneJob, GroupStatus, Item, JobCounts, JobState, JobStep, KeyBacklog, LEVELS, Level, PartitionLabel, PartitionList,
-    PendingState, PendingStatus, QueueLimit, QueueStatus, Reply, RunTime, ScheduleView, SettingValue, TopicStatus,
-    WaitingState, percent,
+    PendingState, PendingStatus, QueueLimit, QueueStatus, Reply, RunTime, ScheduleView, SettingValue, StepResult,
+    TopicStatus, WaitingState, percent,
 };
 use crate::error::{ErrorKind, RequestError};
 use crate::format::layout;
@@ -285,10 +285,11 @@ pub fn encode_queues(out: &mut Vec<u8>, queues: &[QueueStatus]) {
         let waiting = [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)];
         counts_above_zero(out, waiting);
         counts_above_zero(out, [(" longestMs=", queue.longest_ms), (" slow=", queue.slow)]);
-        let JobCounts { done, failing, hung, stuck_workers, keys, replaced, limited_by } = queue.details;
+        let JobCounts { done, failing, hung, stuck_workers, keys, replaced, dropped_results, limited_by } =
+            queue.details;
         counts_above_zero(out, [(" done=", done), (" failing=", failing)]);
         counts_above_zero(out, [(" hung=", hung), (" stuckWorkers=", stuck_workers)]);
-        counts_above_zero(out, [(" keys=", keys), (" replaced=", replaced)]);
+        counts_above_zero(out, [(" keys=", keys), (" replaced=", replaced), (" droppedResults=", dropped_results)]);
         limit(out, limited_by);
         out.push(b'\n');
     }
@@ -332,6 +333,8 @@ fn job_steps(out: &mut Vec<u8>, steps: &[JobStep], with_details: bool) {
             if let JobState::Done(Some(job)) = &step.state {
                 done_fields(out, job);
             }
+            step.progress.iter().for_each(|progress| escaped(out, " progress=", progress));
+            step.result.iter().for_each(|result| result_fields(out, result));
         }
         if step.is_paused {
             text(out, " paused=", "yes");
@@ -339,6 +342,14 @@ fn job_steps(out: &mut Vec<u8>, steps: &[JobStep], with_details: bool) {
         out.push(b'\n');
     }
     encode_end(out, steps.len() as u64);
+}
+
+fn result_fields(out: &mut Vec<u8>, result: &StepResult) {
+    text(out, " resultState=", result.word());
+    if let StepResult::Stored(value) = result {
+        text(out, " result=", "");
+        percent::encode(out, value);
+    }
 }
 
 fn key_backlogs(out: &mut Vec<u8>, keys: &[KeyBacklog]) {
@@ -404,7 +415,7 @@ fn id_text(out: &mut Vec<u8>, id: Option<&[u8]>) {
     }
 }
 
-fn counts_above_zero(out: &mut Vec<u8>, counts: [(&str, u64); 2]) {
+fn counts_above_zero<const N: usize>(out: &mut Vec<u8>, counts: [(&str, u64); N]) {
     for (name, count) in counts {
         if count > 0 {
             number(out, name, count);
@@ -536,6 +547,7 @@ fn cause(kind: ErrorKind) -> &'static str {
         ErrorKind::BadHeader | ErrorKind::BadHeaderName => "bad-header",
         ErrorKind::BadNulls => "bad-nulls",
         ErrorKind::TimedOut => "timed-out",
+        ErrorKind::ResultTooLarge => "result-too-large",
         ErrorKind::NoSchedule => "no-schedule",
         ErrorKind::Plain(_)
         | ErrorKind::RedisErr

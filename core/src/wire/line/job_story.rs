@@ -1,5 +1,6 @@
 //! Reads JOB, IDS and BACKLOGS.
 
+use super::names::{self, NameForm};
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number, parse_position};
 use crate::error::RequestError;
@@ -11,7 +12,10 @@ use crate::scripts::key_backlogs::KEYS_MAX;
 use alloc::vec::Vec;
 
 pub(super) static VERBS: [Verb; 3] = [
-    Verb { name: "JOB", usage: "JOB [@topic] id=<id>|[<partition>:]<offset> [key=<key>] [id=<id>]" },
+    Verb {
+        name: "JOB",
+        usage: "JOB [@topic] id=<id>|[<partition>:]<offset> [queue=<group>] [wait=<ms>] [key=<key>] [id=<id>]",
+    },
     Verb { name: "IDS", usage: "IDS [@topic] <offset>…" },
     Verb { name: "BACKLOGS", usage: "BACKLOGS [@topic] <group> <max>" },
 ];
@@ -32,7 +36,7 @@ fn key_backlogs(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
         return Err(words.wrong(format_args!("it lists at most {KEYS_MAX} keys")));
     }
     words.end()?;
-    Ok(JobQuery { topic, job: JobName::KeysOf { queue, max } })
+    Ok(JobQuery::of(topic, JobName::KeysOf { queue, max }))
 }
 
 fn id_texts(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
@@ -41,15 +45,20 @@ fn id_texts(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
         return Err(words.wrong(format_args!("it takes at most {OFFSETS_MAX} offsets")));
     }
     words.end()?;
-    Ok(JobQuery { topic, job: JobName::TextsOf(offsets.into_iter().collect()) })
+    Ok(JobQuery::of(topic, JobName::TextsOf(offsets.into_iter().collect())))
 }
 
 fn query(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
     let (topic, word) = (words.topic()?, words.expect("the job")?);
+    let queue = take_value(&mut words, b"queue=").map(|name| names::group(name, NameForm::Escaped)).transpose()?;
+    let wait_ms = match take_value(&mut words, b"wait=") {
+        Some(ms) => parse_number(ms).ok_or_else(|| words.wrong(format_args!("wait= takes milliseconds")))?,
+        None => 0,
+    };
     if word.starts_with(b"id=") {
         let job = JobName::Ids(ids(&words, word)?);
         words.end()?;
-        return Ok(JobQuery { topic, job });
+        return Ok(JobQuery { topic, job, queue, wait_ms });
     }
     let (partition, offset) = match (parse_position(word), parse_number(word)) {
         (Some((index, offset)), _) => (Some(index), offset),
@@ -68,7 +77,17 @@ fn query(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
             _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
         }
     }
-    Ok(JobQuery { topic, job: JobName::Position { partition, offset, search } })
+    if search.is_some() && (queue.is_some() || wait_ms > 0) {
+        return Err(words.wrong(format_args!("a search takes neither queue= nor wait=")));
+    }
+    Ok(JobQuery { topic, job: JobName::Position { partition, offset, search }, queue, wait_ms })
+}
+
+/// Takes the next word if it has this prefix, and returns its rest.
+fn take_value<'a>(words: &mut Words<'a>, prefix: &[u8]) -> Option<&'a [u8]> {
+    let value = words.clone().next()?.strip_prefix(prefix)?;
+    words.next();
+    Some(value)
 }
 
 /// A person does not say whether `7:12` was published as a text or as two numbers, so the text stands for both.

@@ -15,11 +15,12 @@ enum Offsets {
     ManyAfterGroup,
 }
 
-const VERBS: [(&str, Offsets); 14] = [
+const VERBS: [(&str, Offsets); 15] = [
     ("CONFIRM", Offsets::ManyAfterGroup),
     ("CANCEL", Offsets::ManyAfterGroup),
     ("ACK", Offsets::OneAfterGroup),
     ("EXTEND", Offsets::OneAfterGroup),
+    ("PROGRESS", Offsets::OneAfterGroup),
     ("BUSY", Offsets::OneAfterGroup),
     ("ABORT", Offsets::OneAfterGroup),
     ("RELEASE", Offsets::OneAfterGroup),

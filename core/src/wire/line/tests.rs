@@ -276,6 +276,7 @@ fn every_verb_is_understood() {
                 offsets: vec![7, u64::MAX, 3],
                 any: false,
                 level: None,
+                result: None,
             }
             .into(),
         ),
@@ -287,6 +288,7 @@ fn every_verb_is_understood() {
                 offsets: vec![7, 8],
                 any: false,
                 level: Some(Level::Durable),
+                result: None,
             }
             .into(),
         ),
@@ -351,6 +353,7 @@ fn every_verb_is_understood() {
                 offsets: vec![7, 8],
                 any: true,
                 level: Some(Level::Replicated),
+                result: None,
             }
             .into(),
         ),

@@ -24,7 +24,7 @@ const TOPICS_MAX: usize = 100;
 type ReadWords = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, ReadWords); 51] = [
+static VERBS: [(Verb, ReadWords); 52] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -102,17 +102,28 @@ static VERBS: [(Verb, ReadWords); 51] = [
             Ok(command::Claim { topic, group, claim, lease_ms, meta: words.meta()?, shares_reply: false }.into())
         },
     ),
-    (Verb { name: "CONFIRM", usage: "CONFIRM [@topic] <group> <offset>… [any] [<level>]" }, |words| {
-        let (topic, group) = (words.topic()?, words.group()?);
-        let mut offsets = Vec::from([words.number("the offset")?]);
-        let mut any = false;
-        while !words.rest.is_empty() && !any && !words.is_at_level() {
-            any = words.takes("any");
-            if !any {
-                offsets.push(words.number("the offset")?);
+    (
+        Verb {
+            name: "CONFIRM",
+            usage: "CONFIRM [@topic] <group> <offset>… [result=<value>|result-too-large] [any] [<level>]",
+        },
+        |words| {
+            let (topic, group, offsets) = (words.topic()?, words.group()?, words.offsets()?);
+            let (result, any) = (words.result()?.map(Box::new), words.takes("any"));
+            if result.is_some() && offsets.len() > 1 {
+                return Err(words.wrong(format_args!("a result belongs to one job; confirm the others separately")));
             }
-        }
-        Ok(command::Confirm { topic, group, offsets, any, level: words.level_if_any()? }.into())
+            if !any && !words.is_at_level() && !words.rest.is_empty() {
+                words.number("the offset")?;
+                return Err(words.wrong(format_args!("the offsets come before the result")));
+            }
+            Ok(command::Confirm { topic, group, offsets, any, level: words.level_if_any()?, result }.into())
+        },
+    ),
+    (Verb { name: "PROGRESS", usage: "PROGRESS [@topic] <group> <offset> text=<text>" }, |words| {
+        let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);
+        let text = words.short_text("text=")?.ok_or_else(|| words.wrong(format_args!("text= is missing")))?;
+        Ok(command::Progress { topic, group, offset, text }.into())
     }),
     (Verb { name: "ABORT", usage: "ABORT [@topic] <group> <offset> [<delay ms>] [reason=<text>]" }, |words| {
         let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);

@@ -3,8 +3,9 @@
 use super::names::{self, NameForm};
 use super::quote::quoted;
 use crate::access;
-use crate::api::{Level, ReadFrom, SeekTo, TopicRef, percent};
+use crate::api::{ConfirmedResult, Level, ReadFrom, SeekTo, TopicRef, percent};
 use crate::error::{Code, RequestError};
+use crate::format::job_result::RESULT_BYTES_MAX;
 use crate::format::producers::id_of_text;
 use crate::format::queue_state::ERROR_BYTES_MAX;
 use crate::queue_settings::QueueChange;
@@ -179,14 +180,37 @@ impl<'a> Words<'a> {
 
     /// Takes the next word if it is `reason=`. A long text is cut, because to refuse it would keep the message reserved.
     pub(super) fn reason(&mut self) -> Result<Option<String>, RequestError> {
+        self.short_text("reason=")
+    }
+
+    /// Takes the next word if it has this prefix, and returns the beginning of its text.
+    pub(super) fn short_text(&mut self, prefix: &str) -> Result<Option<String>, RequestError> {
+        let Some(bytes) = self.bytes_after(prefix)? else { return Ok(None) };
+        let text = String::from_utf8_lossy(&bytes);
+        Ok(Some(text[..text.floor_char_boundary(ERROR_BYTES_MAX)].into()))
+    }
+
+    /// Takes the next word if it is the result of a job, or stands for one that the client can't send.
+    #[inline]
+    pub(super) fn result(&mut self) -> Result<Option<ConfirmedResult>, RequestError> {
+        if self.takes("result-too-large") {
+            return Ok(Some(ConfirmedResult::TooLarge));
+        }
+        Ok(self.bytes_after("result=")?.map(|value| match value.len() {
+            ..=RESULT_BYTES_MAX => ConfirmedResult::Value(value.into()),
+            _ => ConfirmedResult::TooLarge,
+        }))
+    }
+
+    /// Takes the next word if it has this prefix, and decodes its rest.
+    fn bytes_after(&mut self, prefix: &str) -> Result<Option<Vec<u8>>, RequestError> {
         let mut ahead = self.clone();
-        let Some((word, text)) = ahead.next().and_then(|word| Some((word, word.strip_prefix(b"reason=")?))) else {
+        let Some((word, rest)) = ahead.next().and_then(|word| Some((word, word.strip_prefix(prefix.as_bytes())?)))
+        else {
             return Ok(None);
         };
-        let text = self.decoded(word, text)?;
-        let text = String::from_utf8_lossy(&text);
         *self = ahead;
-        Ok(Some(text[..text.floor_char_boundary(ERROR_BYTES_MAX)].into()))
+        self.decoded(word, rest).map(Some)
     }
 
     pub(super) fn group(&mut self) -> Result<String, RequestError> {

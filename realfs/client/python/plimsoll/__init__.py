@@ -28,8 +28,8 @@ from ._jobs import DoneJob, JobStep, KeyBacklog, Pending, Waiting
 from ._kafka_transactions import KafkaTransaction, KafkaTransactionPartition
 from ._position import Position
 from ._protocol import Gap, Level, Message, Publication, Published
+from ._running import set_progress, set_result, should_stop
 from ._schedules import Schedule
-from ._slot import should_stop
 from ._transaction import Committed, Transaction
 from ._worker import AsyncWorker, Worker
 
@@ -64,5 +64,7 @@ __all__ = [
     "Unpublished",
     "Waiting",
     "Worker",
+    "set_progress",
+    "set_result",
     "should_stop",
 ]

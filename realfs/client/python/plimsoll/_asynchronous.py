@@ -164,10 +164,14 @@ class AsyncClient(BaseClient[TaskDriver]):
         return await self._driver.run(queues.claim(self._engine, topic, queue, max, idle_ms, lease_ms, first))
 
     async def confirm(
-        self, queue: str, *offsets: Location, topic: str | None = None, level: Level | None = None
+        self, queue: str, *offsets: Location, topic: str | None = None, level: Level | None = None, result: Text | None = None
     ) -> None:
         """As `Client.confirm`."""
-        await self._driver.run(self._engine.ask_each(requests.confirm(topic, queue, offsets, level)))
+        await self._driver.run(self._engine.ask_each(requests.confirm(topic, queue, offsets, level, result)))
+
+    async def progress(self, queue: str, offset: Location, text: str, *, topic: str | None = None) -> None:
+        """As `Client.progress`."""
+        return await self._ask(requests.progress(topic, queue, offset, text))
 
     async def abort(
         self, queue: str, offset: Location, *, topic: str | None = None, delay_ms: int = 0, reason: str | None = None
@@ -205,9 +209,11 @@ class AsyncClient(BaseClient[TaskDriver]):
         topic: str | None = None,
         search: bool = False,
         last: int = 20,
+        queue: str | None = None,
+        wait_ms: int = 0,
     ) -> list[JobStep]:
         """As `Client.job`."""
-        name = JobName(job, id, key, search, last)
+        name = JobName(job, id, key, search, last, queue, wait_ms)
         return await self._driver.run(partitions.job(self._engine, topic, name))
 
     async def extend(self, queue: str, offset: Location, lease_ms: Lease, *, topic: str | None = None) -> None:

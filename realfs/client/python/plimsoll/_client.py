@@ -257,9 +257,19 @@ class Client(BaseClient[ThreadDriver]):
         """Reserves unconfirmed messages again: this consumer's, or those that anybody has had for `idle_ms`."""
         return self._driver.run(queues.claim(self._engine, topic, queue, max, idle_ms, lease_ms, first))
 
-    def confirm(self, queue: str, *offsets: Location, topic: str | None = None, level: Level | None = None) -> None:
-        """Says that reserved messages are done, and returns when that has reached the level."""
-        self._driver.run(self._engine.ask_each(requests.confirm(topic, queue, offsets, level)))
+    def confirm(
+        self, queue: str, *offsets: Location, topic: str | None = None, level: Level | None = None, result: Text | None = None
+    ) -> None:
+        """Says that reserved messages are done, and returns when that has reached the level.
+
+        A queue with `keep_results_ms` stores the `result` of one job in the same step. One of over 256 KiB makes the job
+        a dead letter, and raises `Refused` with the cause `result-too-large`.
+        """
+        self._driver.run(self._engine.ask_each(requests.confirm(topic, queue, offsets, level, result)))
+
+    def progress(self, queue: str, offset: Location, text: str, *, topic: str | None = None) -> None:
+        """Tells how far a running job is. The broker keeps 1,024 bytes of the text, until that delivery ends."""
+        return self._ask(requests.progress(topic, queue, offset, text))
 
     def abort(
         self, queue: str, offset: Location, *, topic: str | None = None, delay_ms: int = 0, reason: str | None = None
@@ -303,13 +313,17 @@ class Client(BaseClient[ThreadDriver]):
         topic: str | None = None,
         search: bool = False,
         last: int = 20,
+        queue: str | None = None,
+        wait_ms: int = 0,
     ) -> list[JobStep]:
         """What has become of a job, queue by queue. Pass what `publish` has returned, its position, `id` or `key`.
 
         For a key the broker reads the whole topic, and the list has the `last` jobs of each partition. For an id that
         the topic no longer remembers it does so only with `search=True`. Otherwise the list is empty.
+
+        It first waits up to `wait_ms` until the job has ended, in `queue` or in all. `JobStep.has_ended` tells whether it has.
         """
-        return self._driver.run(partitions.job(self._engine, topic, JobName(job, id, key, search, last)))
+        return self._driver.run(partitions.job(self._engine, topic, JobName(job, id, key, search, last, queue, wait_ms)))
 
     def extend(self, queue: str, offset: Location, lease_ms: Lease, *, topic: str | None = None) -> None:
         """Keeps a reserved message for so long from now on."""

@@ -18,12 +18,13 @@ from . import _arguments as check
 from . import _requests as requests
 from ._connector import Connector
 from ._errors import ConnectionLost, Refused
-from ._link import Call, Link
+from ._jobs import JobStep
+from ._link import Call, Link, Signal
 from ._position import Target
 from ._protocol import Gap, Group, Message, Request, topic_name
 from ._reader import Reader
 from ._session import Session
-from ._steps import Semaphore, Steps
+from ._steps import Semaphore, Steps, Wait
 from ._transaction import Committed
 
 T = TypeVar("T")
@@ -87,6 +88,23 @@ class Consumer:
             return session.exchange(link, requests.read(topic, first, max, ms))
 
         return (yield from self._wait(session, sample, once, wait_ms))
+
+    def await_job(self, topic: str | None, request: Callable[[int], Request[list[JobStep]]], deadline: float) -> Steps[list[JobStep]]:
+        """Waits in the broker while no other caller needs the connection. Otherwise it asks again and again."""
+        session = self._session(Group(topic_name(topic), ""))
+        try:
+            self._pollers[session] += 1
+            while True:
+                link = yield from session.connect()
+                left_ms = max(0, math.ceil((deadline - time.monotonic()) * 1000))
+                is_alone = not link.held and self._pollers[session] == 1
+                steps = yield from session.exchange(link, request(min(left_ms, SHORT_POLL_MS) if is_alone else 0))
+                if time.monotonic() >= deadline or all(step.has_ended for step in steps):
+                    return steps
+                if not is_alone:
+                    yield Wait(Signal(), min(left_ms, SHORT_POLL_MS) / 1000)
+        finally:
+            self._pollers[session] -= 1
 
     def _session(self, group: Group) -> Session:
         if group not in self._assigned:

@@ -11,6 +11,7 @@ from ._connection import STARTING_PAUSE, Options
 from ._connector import Connector
 from ._consumer import Consumer, Deliveries
 from ._errors import CannotConnect, ConnectionLost, Refused
+from ._jobs import JobStep
 from ._levels import Callers, Unforced
 from ._position import Location, LogName, Target, locate
 from ._protocol import TEMPORARY, Level, Request
@@ -71,6 +72,9 @@ class Engine:
 
     def poll(self, request: Callable[[int], Request[Deliveries]], wait_ms: int) -> Steps[Deliveries]:
         return self._consumer.poll(request, wait_ms)
+
+    def await_job(self, topic: str | None, request: Callable[[int], Request[list[JobStep]]], deadline: float) -> Steps[list[JobStep]]:
+        return self._consumer.await_job(topic, request, deadline)
 
     def read(self, topic: str | None, offset: Location, max: int, wait_ms: int) -> Steps[Deliveries]:
         first = locate(offset)

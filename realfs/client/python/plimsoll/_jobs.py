@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 from urllib.parse import quote_from_bytes, unquote_to_bytes
 
@@ -14,6 +14,7 @@ from ._protocol import Buffer, Id, Message, Request, Text, ask, ask_list, ask_me
 
 Job = Position | Located
 SETTLED = {"RETRY": "RETRIED ", "DROP": "DROPPED "}
+OPEN_STATES = frozenset({"scheduled", "blocked", "ready", "running", "retrying"})
 ALL_FAILED = "all failed jobs"
 
 
@@ -117,6 +118,18 @@ class JobStep:
     """If it is among the latest that are done: how long its last delivery took."""
     limited_by: str | None = field(default=None, compare=False)
     """If it is ready: the limit for which it waits, such as `key-rate`."""
+    progress: str | None = field(default=None, compare=False)
+    """If it is running: what it has last reported."""
+    result: bytes | None = field(default=None, compare=False)
+    """If it is done: what its confirmation has stored. That is empty if the worker gave no result."""
+    result_state: str | None = field(default=None, compare=False)
+    """If it is done in a queue that keeps results: `stored`, `dropped` for lack of room, `missing` as after its time, or
+    `omitted` from a reply with too many others."""
+
+    @property
+    def has_ended(self) -> bool:
+        """The queue will not deliver it again, and no worker has it."""
+        return self.state not in OPEN_STATES
 
 
 @dataclass(frozen=True)
@@ -156,6 +169,8 @@ class JobName(NamedTuple):
     key: Text | None
     search: bool
     last: int
+    queue: str | None = None
+    wait_ms: int = 0
 
 
 class Selection(NamedTuple):
@@ -220,14 +235,17 @@ def search(topic: str | None, first: Position, key: Text | None, id: Id | None) 
     return ask_list("JOB", topic, words, "SEARCHED ", _searched)
 
 
-def job_steps(topic: str | None, job: Job | str | int | None, id: Id | None = None) -> Request[list[JobStep]]:
+def job_steps(
+    topic: str | None, job: Job | str | int | None, id: Id | None = None, queue: str | None = None, wait_ms: int = 0
+) -> Request[list[JobStep]]:
     if id is not None:
         name = _id_word(id)
     elif isinstance(job, int):
         name = str(check.integer("job", job))
     else:
         name = str(_job_name(job))
-    return ask_list("JOB", topic, [name], "JOB ", _step)
+    words = [name, *([] if queue is None else [f"queue={_queue(queue)}"]), *([f"wait={wait_ms}"] if wait_ms else [])]
+    return replace(ask_list("JOB", topic, words, "JOB ", _step), wait_ms=wait_ms)
 
 
 def cancel(topic: str | None, queue: str, offsets: Sequence[Location]) -> list[Request[int]]:
@@ -339,6 +357,7 @@ def _backlog(text: str) -> KeyBacklog:
 def _step(text: str) -> JobStep:
     found = fields(text)
     partition, retry = int(found["partition"]), _number(found.get("retry"))
+    _, has_result, after = text.partition(" result=")
     return JobStep(
         position=Position(partition, int(found["offset"])),
         queue=found["queue"],
@@ -359,4 +378,7 @@ def _step(text: str) -> JobStep:
         id_text=found.get("idText"),
         ran_ms=_number(found.get("ranMs")),
         limited_by=found.get("limitedBy"),
+        progress=found.get("progress"),
+        result=unquote_to_bytes(after.partition(" ")[0]) if has_result else None,
+        result_state=found.get("resultState"),
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import replace
@@ -13,7 +14,7 @@ from ._engine import Engine
 from ._errors import Refused
 from ._jobs import FailedJob, JobName, JobStep, Page, Pending, Waiting
 from ._position import Position
-from ._protocol import Message, Request, Text, topic_name
+from ._protocol import Id, Message, Request, Text, topic_name
 from ._requests import Offsets, Partition
 from ._steps import Steps
 
@@ -69,9 +70,16 @@ def job(engine: Engine, topic: str | None, name: JobName) -> Steps[list[JobStep]
     if [name.job, name.id, name.key].count(None) != 2:
         raise ValueError("name the job by exactly one of its position, id= and key=")
     last = check.integer("last", name.last, 1)
+    deadline = time.monotonic() + check.integer("wait_ms", name.wait_ms) / 1000
+
+    def steps_of(job: jobs.Job | str | int | None, id: Id | None = None) -> Steps[list[JobStep]]:
+        if name.wait_ms == 0:
+            return engine.ask(jobs.job_steps(topic, job, id, name.queue))
+        return engine.await_job(topic, lambda ms: jobs.job_steps(topic, job, id, name.queue, ms), deadline)
+
     steps: list[JobStep] = []
     if name.key is None:
-        steps = yield from engine.ask(jobs.job_steps(topic, name.job, name.id))
+        steps = yield from steps_of(name.job, name.id)
         if steps or name.id is None or not name.search:
             return steps
     for partition in (yield from listed(engine, topic)):
@@ -86,7 +94,7 @@ def job(engine: Engine, topic: str | None, name: JobName) -> Steps[list[JobStep]
         for position in [Position(partition.number, offset) for offset in [*newest, *newest_retries]]:
             # A retry is mostly among the steps of its job already.
             if all(step.position != position for step in steps):
-                steps += yield from engine.ask(jobs.job_steps(topic, position))
+                steps += yield from steps_of(position)
     return steps
 
 

@@ -6,6 +6,7 @@ from collections.abc import Generator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from typing import Callable, Literal, NamedTuple, Optional, TypeVar, Union
+from urllib.parse import quote_from_bytes
 
 from . import _arguments as check
 from ._arguments import Omitted, escaped, field_name, formatted, integer, name, word
@@ -18,6 +19,7 @@ from ._protocol import (
     Level,
     Message,
     Request,
+    Text,
     as_level,
     ask,
     ask_list,
@@ -43,6 +45,7 @@ Offsets = list[Optional[int]]
 """One for each partition. `None`: the request has left that partition out."""
 REASON_BYTES = 1024
 """The broker keeps no more."""
+RESULT_BYTES_MAX = 256 << 10
 FEATURES = ("duplicates", "transactions", "causes", "partitions", "run-times", "job-details", "guarded-queues")
 """Every connection enables them. Brokers have all of them from version 0.8.0 on."""
 
@@ -182,11 +185,26 @@ def force(level: Level | None) -> Request[Level]:
 
 
 def confirm(
-    topic: str | None, queue: str, offsets: Sequence[Location], level: Level | None = None
+    topic: str | None, queue: str, offsets: Sequence[Location], level: Level | None = None, result: Text | None = None
 ) -> list[Request[None]]:
     """A request for each partition."""
-    group, words = _group(topic, queue), _level(level)
+    if result is not None and len(offsets) != 1:
+        raise ValueError("a result belongs to one job; confirm the others separately")
+    group, words = _group(topic, queue), [*_result(result), *_level(level)]
     return [_ask_about("CONFIRM", group, target, words, "CONFIRMED ", lambda _: None) for target in by_log(offsets)]
+
+
+def _result(result: Text | None) -> list[str]:
+    """The broker decides about one that is too large, because the queue may ignore results."""
+    if result is None:
+        return []
+    value = check.data("result", result)
+    return ["result-too-large" if len(value) > RESULT_BYTES_MAX else "result=" + quote_from_bytes(value, safe="")]
+
+
+def progress(topic: str | None, queue: str, offset: Location, text: str) -> Request[None]:
+    words = ["text=" + _short_text("text", text, "a str, such as '3 of 10'")]
+    return _ask_about("PROGRESS", _group(topic, queue), locate(offset), words, "OK", lambda _: None)
 
 
 def abort(topic: str | None, queue: str, offset: Location, delay_ms: int, reason: str | None = None) -> Request[None]:
@@ -208,11 +226,14 @@ def promote(topic: str | None, queue: str, offset: Location) -> Request[bool]:
 
 
 def _reason(reason: str | None) -> list[str]:
-    if reason is None:
-        return []
-    if not isinstance(reason, str):
-        raise TypeError(check.wrong("reason", "a str, such as repr(error)", reason))
-    return ["reason=" + escaped(reason.encode(errors="backslashreplace")[:REASON_BYTES].decode(errors="ignore"))]
+    return [] if reason is None else ["reason=" + _short_text("reason", reason, "a str, such as repr(error)")]
+
+
+def _short_text(argument: str, text: str, expected: str) -> str:
+    """As much as the broker keeps, as one word."""
+    if not isinstance(text, str):
+        raise TypeError(check.wrong(argument, expected, text))
+    return escaped(text.encode(errors="backslashreplace")[:REASON_BYTES].decode(errors="ignore"))
 
 
 def extend(topic: str | None, queue: str, offset: Location, lease_ms: Lease) -> Request[None]:

@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import asyncio
 import math
-import threading
 import time
 import traceback
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
-from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -23,7 +21,8 @@ from ._connector import is_permanent
 from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused, Reject, RetryLater
 from ._levels import log
 from ._protocol import Gap, Group, Message
-from ._requests import REASON_BYTES, busy, configure, create_queue, partitions, queues, topics
+from ._requests import REASON_BYTES, RESULT_BYTES_MAX, busy, configure, create_queue, partitions, queues, topics
+from ._running import RunState, current_run
 from ._transaction import Transaction
 
 HandlerResult = BaseException | Transaction | None
@@ -63,18 +62,6 @@ EXTENSIONS_A_SECOND = 1000
 BUSY_INTERVAL, BUSY_MS = 1.0, 5000
 """How often a slot tells the broker of a job that it runs without a lease, and for how long that holds."""
 TOPICS_ASKED, TOPICS_NAMED = 200, 3
-
-_loss: ContextVar[threading.Event] = ContextVar("plimsoll_loss")
-
-
-def should_stop() -> bool:
-    """In a worker's handler: whether the worker no longer has the job, because of the queue's timeout or a lost lease.
-
-    The handler's result is ignored then. A thread can't be stopped, so a handler that may take long should ask this now
-    and then, and return.
-    """
-    loss = _loss.get(None)
-    return loss is not None and loss.is_set()
 
 
 @dataclass
@@ -305,18 +292,21 @@ class Slot:
 
     async def _work(self, job: Message) -> bool:
         """Whether the job was confirmed or given back."""
-        client, queue, topic = self._client, self._shared.queue, self._shared.topic
         timeout_ms = int(self._shared.settings.get("timeout-ms", 0)) or math.inf
         self._deadline, self._has_timed_out = time.monotonic() + timeout_ms / 1000, False
-        loss = threading.Event()
-        _loss.set(loss)
+        run, told_progress = RunState(), None
+        current_run.set(run)
         running, has_lease = asyncio.create_task(self._attempt(job)), True
         self._shared.running.add(_key(job))
         try:
             while has_lease and not (await asyncio.wait([running], timeout=self._until_extension()))[0]:
                 has_lease = await self._tell(job, lambda: self._extend(job), is_running=True)
-            if not has_lease:
-                loss.set()
+                if has_lease and (progress := run.progress) is not None and progress != told_progress:
+                    # The next extension meets any error that matters to the job.
+                    with suppress(PlimsollError):
+                        await self._client.progress(self._shared.queue, job, progress, topic=self._shared.topic)
+                        told_progress = progress
+            run.is_lost = not has_lease
             if self._has_timed_out and self._shared.can_cancel:
                 running.cancel()
             if not has_lease:
@@ -338,9 +328,9 @@ class Slot:
             self._log_failure(job, result)
             return has_lease and await self._tell(job, lambda: self._abort(job, _describe(result)))
         if result is None:
-            return has_lease and await self._tell(job, lambda: client.confirm(queue, job, topic=topic))
-        transaction = result.confirm(queue, job, topic=topic)
-        return has_lease and await self._tell(job, lambda: self._commit(job, transaction))
+            return has_lease and await self._tell(job, lambda: self._confirm(job, run.result))
+        transaction = result.confirm(self._shared.queue, job, topic=self._shared.topic, result=run.result)
+        return has_lease and await self._tell(job, lambda: self._commit(job, transaction, run.result))
 
     async def _await_handler(self, job: Message, running: asyncio.Task[HandlerResult]) -> None:
         """Waits for a handler that has lost its job. Meanwhile the other slots must not get that job, or one that hangs
@@ -404,7 +394,19 @@ class Slot:
             log.warning("%s: job %s is retried: %s", self._shared, _name(job, job.offset), refused)
             await self._abort(job, reason)
 
-    async def _commit(self, job: Message, transaction: Transaction) -> None:
+    async def _confirm(self, job: Message, result: bytes | None) -> None:
+        try:
+            await self._client.confirm(self._shared.queue, job, topic=self._shared.topic, result=result)
+        except Refused as refused:
+            if refused.code == "LINE_TOO_LONG" and result is not None and len(result) <= RESULT_BYTES_MAX:
+                # This broker takes only smaller messages, so the result counts as too large.
+                await self._confirm(job, bytes(RESULT_BYTES_MAX + 1))
+            elif refused.cause == "result-too-large":
+                self._log_failure(job, refused)
+            else:
+                raise
+
+    async def _commit(self, job: Message, transaction: Transaction, result: bytes | None) -> None:
         """Safe to repeat without an id, because the broker publishes only while this slot holds the job (P21).
 
         - After a lost reply, a commit that was done has ended the lease, so its repetition is refused.
@@ -418,11 +420,13 @@ class Slot:
             if refused.code in NOT_ABOUT_RESULTS:
                 raise
             self._log_failure(job, refused)
-            await self._abort(job, f"the broker has refused the results: {refused}")
+            # Otherwise the job is a dead letter already.
+            if refused.cause != "result-too-large":
+                await self._abort(job, f"the broker has refused the results: {refused}")
             return
         if committed.duplicate:
             # Another job may have used the id. The broker has then skipped the confirmation too.
-            await self._client.confirm(self._shared.queue, job, topic=self._shared.topic)
+            await self._confirm(job, result)
 
     async def _abort(self, job: Message, reason: str) -> None:
         queue, topic = self._shared.queue, self._shared.topic

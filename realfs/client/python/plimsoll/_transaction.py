@@ -84,9 +84,9 @@ class Transaction:
         self._has_publish, self._committed_at = True, -math.inf
         return self
 
-    def confirm(self, queue: str, *offsets: Location, topic: str | None = None) -> Transaction:
+    def confirm(self, queue: str, *offsets: Location, topic: str | None = None, result: Text | None = None) -> Transaction:
         """Confirms reserved messages, in a part for each partition. If a lease is lost, the transaction is refused."""
-        self._parts.extend(requests.confirm(topic, queue, offsets))
+        self._parts.extend(requests.confirm(topic, queue, offsets, result=result))
         return self
 
     def ack(self, group: str, offset: Location, *, topic: str | None = None) -> Transaction:

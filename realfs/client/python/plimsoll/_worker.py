@@ -108,6 +108,8 @@ class Worker(BaseWorker[object]):
     delay is 1 s, and doubles up to a minute. The worker logs lost connections, lost leases and removed jobs. It never
     interrupts the handler, so two runs of a job can overlap.
 
+    The handler can call `set_progress` and `set_result`, which `Client.job` then shows.
+
     A handler that raises `Reject` fails its job for good, and `RetryLater` gives it back for later.
     If the queue has a `timeout-ms`, the broker takes a job away
     after that time. The handler learns that from `should_stop`, and occupies its thread until it returns. Until then

@@ -1,10 +1,9 @@
 //! What a handler is given, and what it returns.
 
+use super::run_state::RunState;
 use crate::position::Position;
 use crate::wire::Message;
 use std::borrow::Cow;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Why a handler has failed. `?` makes one of any error, and `.into()` of a text.
 pub type HandlerError = Box<dyn std::error::Error + Send + Sync>;
@@ -57,18 +56,6 @@ impl std::fmt::Display for RetryLater {
 
 impl std::error::Error for RetryLater {}
 
-/// Whether the worker has lost the job. That does not tell two deliveries apart.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Loss(pub(super) Arc<AtomicBool>);
-
-impl PartialEq for Loss {
-    fn eq(&self, _: &Loss) -> bool {
-        true
-    }
-}
-
-impl Eq for Loss {}
-
 /// A job, as the handler of a [`Worker`](crate::Worker) gets it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -89,7 +76,7 @@ pub struct Delivery {
     pub time_ms: i64,
     /// How often the queue has delivered it, this time included.
     pub deliveries: u64,
-    pub(super) loss: Loss,
+    pub(super) run: RunState,
 }
 
 impl Delivery {
@@ -101,7 +88,18 @@ impl Delivery {
     /// Whether the worker no longer has this job, because of the queue's timeout or a lost lease. Its result is ignored
     /// then. The worker can't stop a handler, so one that may take long should ask this now and then, and return.
     pub fn should_stop(&self) -> bool {
-        self.loss.0.load(Ordering::Relaxed)
+        self.run.is_lost()
+    }
+
+    /// Tells how far the job is, such as `3 of 10`. The worker sends the latest text about once a second.
+    pub fn set_progress(&self, text: impl Into<String>) {
+        self.run.set_progress(text.into());
+    }
+
+    /// Sets what the confirmation stores if the handler succeeds. A queue without `keep-results-ms` ignores it. A result
+    /// of over [`RESULT_BYTES_MAX`](crate::RESULT_BYTES_MAX) makes the job a dead letter.
+    pub fn set_result(&self, result: impl Into<Vec<u8>>) {
+        self.run.set_result(result.into());
     }
 
     pub(super) fn of(message: &Message<'_>) -> Delivery {
@@ -114,7 +112,7 @@ impl Delivery {
             headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),
             time_ms: message.time_ms().unwrap_or_default(),
             deliveries: message.deliveries().unwrap_or(1),
-            loss: Loss::default(),
+            run: RunState::default(),
         }
     }
 }

@@ -1,10 +1,10 @@
 //! The policy of a worker that runs a program's handler: it follows the queue's settings, and outlasts every temporary
 //! error.
 
-use super::delivery::{Delivery, HandlerError, Loss, Reject, RetryLater};
+use super::delivery::{Delivery, HandlerError, Reject, RetryLater};
 use super::notice::Notice;
 use super::plan::Plan;
-use super::policy::{Absence, GiveBack, GiveBackKind, NoJob, Policy, Reservation};
+use super::policy::{Absence, GiveBack, GiveBackKind, NoJob, Policy, Reservation, RunState};
 use super::slot::{Failures, can_settle_later, is_temporary};
 use super::stopper::StopOnDrop;
 use crate::client::Client;
@@ -13,8 +13,6 @@ use crate::place::SeekTo;
 use crate::transaction::Transaction;
 use crate::wire::Message;
 use std::ops::ControlFlow;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -116,9 +114,9 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
         Delivery::of(message)
     }
 
-    fn handle(&mut self, job: Delivery, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String> {
+    fn handle(&mut self, job: Delivery, run: &RunState) -> Result<Transaction, String> {
         self.requested = None;
-        (self.handler)(Delivery { loss: Loss(is_lease_lost.clone()), ..job }).map_err(|error| {
+        (self.handler)(Delivery { run: run.clone(), ..job }).map_err(|error| {
             self.requested = requested_by(&error);
             error.to_string()
         })

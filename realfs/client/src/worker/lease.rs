@@ -124,20 +124,32 @@ impl<'a> Lease<'a> {
         self.send(client, |client, log| client.reject(log, queue, position, reason))
     }
 
-    /// Confirms the job and publishes its results, or does neither. It is safe to repeat, because the broker refuses a
-    /// transaction that confirms a finished job.
-    pub(super) fn confirm(&mut self, client: &mut Client, results: &Transaction) -> Result<(), Error> {
+    pub(super) fn tell_progress(&mut self, client: &mut Client, text: &str) -> Result<(), Error> {
+        let (queue, position) = (self.queue, self.position);
+        self.send(client, |client, log| client.progress(log, queue, position, text))
+    }
+
+    /// Confirms the job with its result and makes its publishes, or does none of that. It is safe to repeat, because the
+    /// broker refuses a transaction that confirms a finished job.
+    pub(super) fn confirm(&mut self, client: &mut Client, publishes: &Transaction, result: &[u8]) -> Result<(), Error> {
         let (queue, position) = (self.queue, self.position);
         self.send(client, |client, log| {
-            if results.parts() > 0 {
-                let mut transaction = results.clone();
-                let request = transaction.confirm(log, queue, &[position]).encode(Level::Default)?;
+            if publishes.parts() > 0 {
+                let mut transaction = publishes.clone();
+                match result {
+                    [] => transaction.confirm(log, queue, &[position]),
+                    _ => transaction.confirm_with_result(log, queue, position, result),
+                };
+                let request = transaction.encode(Level::Default)?;
                 // Of a duplicate no part is done. Its id may be known from another job, so this one is still open.
                 if !now(client.0.try_commit(Level::Default, &transaction, &request))?.duplicate {
                     return Ok(());
                 }
             }
-            client.confirm(log, queue, &[position], Level::Default).map(drop)
+            match result {
+                [] => client.confirm(log, queue, &[position], Level::Default).map(drop),
+                _ => client.confirm_with_result(log, queue, position, result, Level::Default).map(drop),
+            }
         })
     }
 

@@ -4,6 +4,7 @@
 
 pub use super::damage::DamageWatch;
 pub use super::presence::{Absence, Presence};
+pub use super::run_state::RunState;
 pub use super::slot::is_temporary;
 pub use crate::worker_terms::WorkerTerms;
 
@@ -12,8 +13,6 @@ use crate::error::Error;
 use crate::transaction::Transaction;
 use crate::wire::Message;
 use std::ops::ControlFlow;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::Duration;
 
@@ -47,7 +46,7 @@ pub trait Policy: Send {
     ///
     /// # Errors
     /// The job's reason of failure.
-    fn handle(&mut self, job: Self::Job, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String>;
+    fn handle(&mut self, job: Self::Job, run: &RunState) -> Result<Transaction, String>;
 
     /// How to give back a job that has failed in this delivery.
     ///
@@ -127,6 +126,8 @@ pub enum Settled {
     Released,
     /// The job has become a dead letter.
     Rejected,
+    /// The job has run to its end, and has become a dead letter because its result is too large.
+    ResultTooLarge(Error),
     /// The timeout of the queue has taken the job away.
     TimedOut,
     /// The lease was lost while the job ran.

@@ -3,7 +3,7 @@
 use super::lease::{Lease, Origin};
 use super::notice::Notice;
 use super::plan::Plan;
-use super::policy::{GiveBack, GiveBackKind, NoJob, Policy, Reservation, Settled};
+use super::policy::{GiveBack, GiveBackKind, NoJob, Policy, Reservation, RunState, Settled};
 use super::runs::Run;
 use crate::backoff::Backoff;
 use crate::cause::Cause;
@@ -13,8 +13,6 @@ use crate::history::Fingerprint;
 use crate::transaction::Transaction;
 use crate::wire::Delivered;
 use std::any::Any;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -123,9 +121,9 @@ impl<'a, P: Policy> Slot<'a, P> {
     fn run(&mut self, Reserved { job, deliveries, mut lease, run, deadline }: Reserved<'a, P::Job>) -> Settled {
         let (plan, origin, offset) = (self.plan, lease.origin().clone(), lease.offset());
         let report = |notice| (plan.report)(&origin.locate(notice));
-        let is_lost = Arc::new(AtomicBool::new(false));
+        let state = RunState::default();
         let record_loss = |error: Error| {
-            is_lost.store(true, Ordering::Relaxed);
+            state.record_loss();
             // The broker's clock began to run a little earlier.
             let is_late = deadline.is_some_and(|at| Instant::now() + AFTER_TIMEOUT >= at);
             if error.known_cause() == Some(Cause::TimedOut) || (error.is(Code::NotReserved) && is_late) {
@@ -139,9 +137,10 @@ impl<'a, P: Policy> Slot<'a, P> {
             let (running, ended) = channel();
             let thread = scope.spawn(|| {
                 let _running = (run, running);
-                self.policy.handle(job, &is_lost)
+                self.policy.handle(job, &state)
             });
-            let kept = Self::keep_lease(&mut self.client, plan, &mut lease, deadline, &ended).map_err(record_loss);
+            let kept =
+                Self::keep_lease(&mut self.client, plan, &mut lease, &state, deadline, &ended).map_err(record_loss);
             if kept.is_err() {
                 Self::await_handler(&mut self.client, plan, &mut lease, &ended);
             }
@@ -153,18 +152,25 @@ impl<'a, P: Policy> Slot<'a, P> {
         let settled = match (kept, handled) {
             (Err(error), _) => Ok(error.map_or(Settled::TimedOut, Settled::LeaseLost)),
             (Ok(()), Err(reason)) => self.give_back(&mut lease, deliveries, &reason),
-            (Ok(()), Ok(results)) => match self.settle(&mut lease, |lease, client| lease.confirm(client, &results)) {
-                Err(error) if is_fault_of(&results, &error) => {
-                    let reason = format!("its results were refused: {error}");
-                    report(Notice::Failed { offset, reason: reason.clone() });
-                    self.give_back(&mut lease, deliveries, &reason)
+            (Ok(()), Ok(publishes)) => {
+                let result = state.take_result();
+                match self.settle(&mut lease, |lease, client| lease.confirm(client, &publishes, &result)) {
+                    Err(error) if error.known_cause() == Some(Cause::ResultTooLarge) => {
+                        report(Notice::Failed { offset, reason: error.to_string() });
+                        Ok(Settled::ResultTooLarge(error))
+                    }
+                    Err(error) if is_fault_of(&publishes, &error) => {
+                        let reason = format!("its results were refused: {error}");
+                        report(Notice::Failed { offset, reason: reason.clone() });
+                        self.give_back(&mut lease, deliveries, &reason)
+                    }
+                    confirmed => confirmed.map(|()| Settled::Confirmed),
                 }
-                confirmed => confirmed.map(|()| Settled::Confirmed),
-            },
+            }
         };
         let settled = settled.unwrap_or_else(|error| record_loss(error).map_or(Settled::TimedOut, Settled::Unrecorded));
         // The worker may get the job again now. Without this request, that takes a few seconds.
-        if is_lost.load(Ordering::Relaxed) && self.client.is_ready() {
+        if state.is_lost() && self.client.is_ready() {
             let _ = lease.tell_busy(&mut self.client, 0, false);
         }
         settled
@@ -191,6 +197,7 @@ impl<'a, P: Policy> Slot<'a, P> {
         client: &mut Client,
         plan: &Plan,
         lease: &mut Lease<'_>,
+        state: &RunState,
         deadline: Option<Instant>,
         ended: &Receiver<()>,
     ) -> Result<(), Error> {
@@ -200,7 +207,13 @@ impl<'a, P: Policy> Slot<'a, P> {
         while ended.recv_timeout(deadline.map_or(pause, |at| pause.min(distance(at)))) == Err(RecvTimeoutError::Timeout)
         {
             match lease.extend(client) {
-                Ok(()) => (pause, failures) = (interval, Failures::default()),
+                Ok(()) => {
+                    (pause, failures) = (interval, Failures::default());
+                    if let Some(text) = state.take_progress() {
+                        // The next extension meets any error that matters to the job.
+                        let _ = lease.tell_progress(client, &text);
+                    }
+                }
                 Err(error) if is_temporary(&error) && !(P::ENDS_WITH_LEASE && lease.has_run_out()) => {
                     pause = failures.add(plan, error).min(interval);
                 }

@@ -53,10 +53,20 @@ pub(super) struct Ending {
     pub(super) signal: Option<i32>,
     /// Of the web application's response.
     pub(super) status: Option<u16>,
+    /// The standard output, or the body of the response. It is cut if it is too large for a result.
+    pub(super) output: Vec<u8>,
 }
 
 impl Ending {
     pub(super) fn new(verdict: Verdict, reason: String) -> Ending {
-        Ending { verdict, summary: reason.clone(), reason, exit_code: None, signal: None, status: None }
+        Ending {
+            verdict,
+            summary: reason.clone(),
+            reason,
+            exit_code: None,
+            signal: None,
+            status: None,
+            output: Vec::new(),
+        }
     }
 }

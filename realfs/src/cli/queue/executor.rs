@@ -1,6 +1,6 @@
 //! What runs the jobs of `queue work`: a command, or a web application.
 
-use super::super::exec::{Runner, Task};
+use super::super::exec::{Finished, Runner, Task};
 use super::super::failure::Failure;
 use super::super::signals::StopRequests;
 use super::super::{stdout, values};
@@ -86,10 +86,10 @@ impl Executor {
 
 impl Command {
     /// Runs a job until it ends, or its lease is lost. An error: the next job would fail too, so the worker stops.
-    pub(super) fn run(&self, task: &Task, is_lost: impl Fn() -> bool) -> Result<Ending, Failure> {
+    pub(super) fn run(&self, task: &Task, keeps_result: bool, is_lost: impl Fn() -> bool) -> Result<Ending, Failure> {
         let Command { runner, codes } = self;
         let tick = || if is_lost() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-        let (status, stderr) = runner.run_noting(task, tick)?;
+        let Finished { status, stderr, stdout: output } = runner.run_job(task, keeps_result, tick)?;
         let verdict = if status.success() {
             Verdict::Done
         } else if stdout::is_abandoned() {
@@ -101,6 +101,6 @@ impl Command {
         let how = status.code().map_or_else(|| status.to_string(), |code| format!("exit code {code}"));
         let reason = if stderr.is_empty() { how } else { format!("{how}: {stderr}") };
         let (exit_code, signal) = (status.code(), status.signal());
-        Ok(Ending { exit_code, signal, summary: status.to_string(), ..Ending::new(verdict, reason) })
+        Ok(Ending { exit_code, signal, output, summary: status.to_string(), ..Ending::new(verdict, reason) })
     }
 }

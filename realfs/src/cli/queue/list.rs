@@ -24,9 +24,9 @@ const PAGE: u64 = 1000;
 ready: jobs that wait for a worker. running: a worker has them. retrying: they wait for their next delivery. failed: \
 dead letters that were neither retried nor discarded; ? if you may not read them. waiting: idle workers. If there are \
 any: scheduled, jobs that are not due; blocked, jobs behind another one of their key; longest, the time of the oldest \
-running job; limited by, the setting for which ready jobs wait; replaced, jobs that a debounce has dropped; largest key, \
-the key with the most waiting jobs, as in `queue keys`. --wide adds: open-from, no job below this offset \
-waits or runs; next, the first offset that was never delivered; \
+running job; limited by, the setting for which ready jobs wait; replaced, jobs that a debounce has dropped; \
+dropped results, those that found no room; largest key, the key with the most waiting jobs, as in `queue keys`. \
+--wide adds: open-from, no job below this offset waits or runs; next, the first offset that was never delivered; \
 damaged, messages that can't be read; journal, its size in bytes.
 
 A row has the sums of all partitions, and says `paused` if one of them is. --json has an object for each partition.")]
@@ -48,7 +48,7 @@ struct Row {
     largest_key: Option<KeyBacklog>,
 }
 
-const QUEUES: [Column<Row>; 17] = [
+const QUEUES: [Column<Row>; 18] = [
     ("topic", When::Always, |row| row.topic.clone()),
     ("queue", When::Always, |row| row.queue.group.clone()),
     ("open-from", When::Wide, |row| row.queue.confirmed.to_string()),
@@ -69,6 +69,7 @@ const QUEUES: [Column<Row>; 17] = [
     ("longest", When::IfAny, |row| super::text((row.queue.reserved > 0).then(|| time::span(row.queue.longest_ms)))),
     ("limited by", When::IfAny, |row| super::text(row.queue.limited_by.clone())),
     ("replaced", When::IfAny, |row| row.queue.replaced.to_string()),
+    ("dropped results", When::IfAny, |row| row.queue.dropped_results.to_string()),
     ("largest key", When::IfAny, |row| {
         super::text(row.largest_key.as_ref().map(|key| format!("{} ({})", super::keys::name(key), key.waiting)))
     }),
@@ -218,6 +219,7 @@ fn add(row: &mut Row, Row { queue, failed, partitions, largest_key, .. }: Row) {
     sum.scheduled += queue.scheduled;
     sum.blocked += queue.blocked;
     sum.replaced += queue.replaced;
+    sum.dropped_results += queue.dropped_results;
     // A worker of the whole topic waits in every partition.
     sum.waiting = sum.waiting.max(queue.waiting);
     sum.longest_ms = sum.longest_ms.max(queue.longest_ms);
@@ -254,6 +256,7 @@ fn object(Row { topic, queue, failed, largest_key, .. }: &Row) -> Value {
         "limited_by": queue.limited_by,
         "keys": queue.keys,
         "replaced": queue.replaced,
+        "dropped_results": queue.dropped_results,
         "largest_key": largest_key.as_ref().map(backlog_object),
     })
 }

@@ -15,14 +15,14 @@ use super::executor::{self, Executor};
 use super::terms::{Settings, Terms};
 use super::web_app::Turn;
 use plimsoll_client::worker_policy::{
-    Absence, DamageWatch, GiveBack, GiveBackKind, NoJob, Policy, Presence, Reservation, Settled, WorkerTerms,
+    Absence, DamageWatch, GiveBack, GiveBackKind, NoJob, Policy, Presence, Reservation, RunState, Settled, WorkerTerms,
     is_temporary,
 };
 use plimsoll_client::{Client, Code, Error, Message, Notice, Options, SeekTo, Stopper, Transaction, Worker};
 use plimsoll_core::format::layout;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Once};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -60,6 +60,9 @@ tries again until there is room.
 A message that is given back can be reserved again after a delay, which doubles with each delivery. The exit code and the end of standard \
 error are kept as its error. After as many deliveries as the setting max-deliveries of the queue or the topic says, it goes to the dead \
 letters: see `plimsoll queue failed`. After a crash or a lost connection a command may run again for the same message.
+
+If the queue has --keep-results, the command's standard output or the response's body is stored as the job's result, \
+for `plimsoll job --result`. One of over 256 KiB makes the message a dead letter. `plimsoll queue progress` tells how far a job is.
 
 If the queue has a timeout, the broker takes the message away after that time, and counts the delivery as failed. \
 The command and its children get SIGTERM and SIGKILL in the same way.
@@ -357,16 +360,19 @@ impl Policy for CommandPolicy<'_> {
         Task::new(&self.args.at.topic, log, Some(&self.args.group), message)
     }
 
-    fn handle(&mut self, task: Task, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String> {
+    fn handle(&mut self, task: Task, run: &RunState) -> Result<Transaction, String> {
         let begun = Instant::now();
-        let is_lost = || is_lease_lost.load(Ordering::Relaxed);
-        let ending = match &self.shared.executor {
-            Executor::Command(command) => command.run(&task, is_lost),
+        let (is_lost, keeps_result) = (|| run.is_lost(), self.settings.time("keep-results-ms").is_some());
+        let mut ending = match &self.shared.executor {
+            Executor::Command(command) => command.run(&task, keeps_result, is_lost),
             Executor::WebApp(app) => {
                 let turn = self.turn.as_ref().expect("it was taken before the reservation");
                 Ok(app.post(&task, turn, is_lost))
             }
         };
+        if keeps_result && let Ok(ending) = &mut ending {
+            run.set_result(std::mem::take(&mut ending.output));
+        }
         let handled = match &ending {
             Ok(Ending { verdict: Verdict::Done, .. }) => Ok(Transaction::new()),
             Ok(Ending { reason, .. }) | Err(Failure::Usage(reason)) => Err(reason.clone()),
@@ -438,6 +444,10 @@ impl Policy for CommandPolicy<'_> {
             (Settled::TimedOut, Ok(_)) => {
                 let (name, deliveries) = (run.task.name.describe(), run.task.deliveries.unwrap_or(1));
                 complain("queue work", format_args!("{name}, delivery {deliveries}: timed out"));
+                None
+            }
+            (Settled::ResultTooLarge(error), Ok(_)) => {
+                complain("queue work", format_args!("{}: {error}", run.task.name.describe()));
                 None
             }
             (Settled::Released, Ok(_)) => {
@@ -666,7 +676,7 @@ impl<'a> CommandPolicy<'a> {
                 ("dead letter", &self.shared.dead)
             }
             Settled::GivenBack => ("given back", &self.shared.given_back),
-            Settled::Rejected => ("dead letter", &self.shared.dead),
+            Settled::Rejected | Settled::ResultTooLarge(_) => ("dead letter", &self.shared.dead),
             Settled::TimedOut => ("timed out", &self.shared.timed_out),
             Settled::Unrecorded(error)
                 if ending.is_some()

@@ -2,7 +2,7 @@
 
 use super::call::Call;
 use super::deliver::MessageSource;
-use super::fields::{Consumer, Destination, LeaseMs, Max, Offset, WaitMs};
+use super::fields::{Consumer, Destination, LeaseMs, Max, Offset, WaitMs, Whole};
 use super::form::Messages;
 use super::job_list::{self, JobList, ListedJob};
 use super::level::{Level, Strict};
@@ -11,7 +11,8 @@ use super::openapi::Json;
 use super::position::Position;
 use super::waiting::Wait;
 use crate::http::answer::HttpError;
-use crate::json::present;
+use crate::http::body::{self, Object};
+use crate::json::{Payload, present};
 use plimsoll_client::worker_policy::WorkerTerms;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};
 use serde::{Deserialize, Serialize};
@@ -199,7 +200,11 @@ struct Confirm {
     /// Instead of the positions, in a topic with one partition
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Vec<Offset>, min_items = 1)]
-    offsets: Option<Vec<u64>>,
+    offsets: Option<Vec<Whole>>,
+    /// The result of the only job, for a queue with keep-results-ms. Over 256 KiB it makes the job a dead letter
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Payload)]
+    result: Option<Payload>,
     #[serde(default)]
     #[schema(default = Level::default)]
     level: Level,
@@ -222,11 +227,27 @@ pub(super) struct Confirmed {
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/confirm", request_body = Confirm)]
 pub(super) async fn confirm(call: Call) -> Result<Json<Confirmed>, HttpError> {
     call.refuse_in_query(&["level", "strict"])?;
-    let Confirm { consumer, positions, offsets, level, .. } = call.body()?;
+    let Object(Confirm { consumer, positions, offsets, result, level, .. }) =
+        body::parse_with_messages(&call.request.body)?;
+    let offsets = offsets.map(|offsets| Vec::from_iter(offsets.iter().map(|offset| offset.0)));
     let jobs = several_messages(&call, call.topic(), offsets.as_deref(), positions.as_deref(), "").await?;
-    let reached = confirm_all_or_none(&call, &mut *call.consumer(&consumer).await?, &jobs, level.0).await?;
+    let mut client = call.consumer(&consumer).await?;
+    let reached = match result {
+        Some(Payload(result)) => {
+            client.confirm_with_result(call.topic(), call.group(), only_job(&jobs, "")?, &result, level.0).await?
+        }
+        None => confirm_all_or_none(&call, &mut client, &jobs, level.0).await?,
+    };
     let confirmed = jobs.iter().map(|job| job.offset).collect();
     Ok(Json::new(&Confirmed { confirmed, positions, level: Level(reached) }))
+}
+
+/// The job to which a result belongs. `path` leads to the field.
+pub(super) fn only_job(jobs: &[client::Position], path: &str) -> Result<client::Position, HttpError> {
+    match jobs {
+        [job] => Ok(*job),
+        _ => Err(HttpError::invalid(&format!("{path}result"), "belongs to one job; confirm the others separately")),
+    }
 }
 
 /// A refusal must mean that nothing was done, so the jobs of several partitions need a transaction.

@@ -1,4 +1,4 @@
-//! One job: what has become of it, failing it for good, and letting it run now.
+//! One job: what has become of it, its progress, failing it for good, and letting it run now.
 
 use super::call::Call;
 use super::consume::error_of_delay;
@@ -6,13 +6,17 @@ use super::fields::{Consumer, Max, Offset};
 use super::offsets::one_message;
 use super::openapi::Json;
 use super::position::Position;
+use super::waiting::Wait;
 use crate::http::answer::HttpError;
 use crate::http::body::Object;
-use crate::json::present;
+use crate::json::{JsonBytes, present};
 use hyper::StatusCode;
 use plimsoll_client::{self as client, JobSearch, JobStep};
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 use utoipa::{IntoParams, ToSchema};
+
+const WAIT_MS_MAX: u64 = 60_000;
 
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -33,16 +37,22 @@ struct JobName {
     /// Of the jobs that are found by reading, so many of the newest in each partition
     #[param(required = false, nullable = false, default = 20, minimum = 1, maximum = 255)]
     last: Option<u8>,
+    /// Only this work queue
+    #[param(required = false, nullable = false, min_length = 1)]
+    queue: Option<String>,
+    /// How long to wait until the job has ended, if it is found without reading the topic. Above a minute counts as a minute
+    #[param(required = false, nullable = false, default = 0)]
+    wait_ms: Option<u64>,
 }
 
 #[derive(Serialize, ToSchema)]
-pub(super) struct JobSteps {
+pub(super) struct JobSteps<'a> {
     /// Queue by queue. The retry of a failed job follows it
-    steps: Vec<Step>,
+    steps: Vec<Step<'a>>,
 }
 
 #[derive(Serialize, ToSchema)]
-struct Step {
+struct Step<'a> {
     position: Position,
     /// The text that was given as its id
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -86,10 +96,23 @@ struct Step {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     retry: Option<Position>,
+    /// If it is running: what it has last reported
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    progress: Option<String>,
+    /// What its confirmation has stored
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    result: Option<JsonBytes<'a>>,
+    /// If it is done in a queue that keeps results: stored, dropped for lack of room, missing as after its time, or
+    /// omitted from an answer with too many others
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    result_state: Option<String>,
 }
 
-impl From<JobStep> for Step {
-    fn from(step: JobStep) -> Step {
+impl From<JobStep> for Step<'_> {
+    fn from(step: JobStep) -> Self {
         let position = |position: client::Position| Position::new(position.partition, position.offset);
         Step {
             position: position(step.position),
@@ -111,14 +134,18 @@ impl From<JobStep> for Step {
             reason: step.reason,
             settled: step.is_settled,
             retry: step.retry.map(position),
+            progress: step.progress,
+            result: step.result.map(|result| JsonBytes::new(result.into())),
+            result_state: step.result_state,
         }
     }
 }
 
 /// Tell what has become of a job, in each work queue of its topic
 #[utoipa::path(get, path = "/v1/topics/{topic}/job", operation_id = "showJob", params(JobName))]
-pub(super) async fn show(call: Call) -> Result<Json<JobSteps>, HttpError> {
-    let JobName { position, id, key, search, last } = call.query_from(&["id", "key", "search"])?;
+pub(super) async fn show(mut call: Call) -> Result<Json<JobSteps<'static>>, HttpError> {
+    let JobName { position, id, key, search, last, queue, wait_ms } =
+        call.query_from(&["id", "key", "search", "queue"])?;
     let Ok(search) = search.map_or(Ok(false), |word| word.parse()) else {
         return Err(HttpError::invalid("search", "send true or false"));
     };
@@ -130,21 +157,70 @@ pub(super) async fn show(call: Call) -> Result<Json<JobSteps>, HttpError> {
     if last == Some(0) {
         return Err(HttpError::invalid("last", "must be at least 1"));
     }
-    let (mut client, topic) = (call.client().await?, call.topic());
+    let (queue, wait_ms) = (queue.as_deref(), wait_ms.unwrap_or(0).min(WAIT_MS_MAX));
+    if queue == Some("") {
+        return Err(HttpError::invalid("queue", "is empty"));
+    }
     let requested = last.map_or(JobSearch::new(), |last| JobSearch::new().last(last.into()));
-    let steps = match (position, id, key) {
-        (Some(position), None, None) => client.job(topic, client::JobName::Position(position.0)).await?,
-        (None, Some(id), None) => match client.job(topic, client::JobName::Id(&id)).await? {
-            steps if steps.is_empty() && search => client.search_jobs(topic, requested.id(&id)).await?.steps,
+    let mut steps = match (position, id, key) {
+        (Some(position), None, None) => {
+            await_end(&mut call, client::JobName::Position(position.0), queue, wait_ms).await?
+        }
+        (None, Some(id), None) => match await_end(&mut call, client::JobName::Id(&id), queue, wait_ms).await? {
+            steps if steps.is_empty() && search => {
+                call.client().await?.search_jobs(call.topic(), requested.id(&id)).await?.steps
+            }
             steps => steps,
         },
-        (None, None, Some(key)) => client.search_jobs(topic, requested.key(key.as_bytes())).await?.steps,
+        (None, None, Some(key)) => {
+            call.client().await?.search_jobs(call.topic(), requested.key(key.as_bytes())).await?.steps
+        }
         _ => return Err(HttpError::invalid("position", "give either this, an id or a key")),
     };
+    steps.retain(|step| queue.is_none_or(|queue| step.queue == queue));
     if steps.is_empty() {
         return Err(HttpError::new(StatusCode::NOT_FOUND, &format!("no work queue has that job{advice}")));
     }
     Ok(Json::new(&JobSteps { steps: steps.into_iter().map(Step::from).collect() }))
+}
+
+async fn await_end(
+    call: &mut Call,
+    job: client::JobName<'_>,
+    queue: Option<&str>,
+    wait_ms: u64,
+) -> Result<Vec<JobStep>, HttpError> {
+    let mut wait = Wait::begin(call, wait_ms);
+    loop {
+        let mut client = call.client().await?;
+        let steps = client.await_job(call.topic(), job, queue, Duration::from_millis(wait.ms())).await?;
+        if steps.iter().all(|step| step.state.has_ended()) || !wait.next_turn(call, client).await? {
+            return Ok(steps);
+        }
+    }
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Progress {
+    /// The job
+    position: Position,
+    /// Any text. The broker keeps 1,024 bytes of it, until the delivery ends
+    text: String,
+}
+
+#[derive(Serialize, ToSchema)]
+pub(super) struct Progressed {
+    /// That of the request
+    position: Position,
+}
+
+/// Tell how far a running job is. That needs no lease, so a web application can do it for the job that it was sent
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/progress", request_body = Progress)]
+pub(super) async fn progress(call: Call) -> Result<Json<Progressed>, HttpError> {
+    let Object(Progress { position, text }) = call.body()?;
+    call.client().await?.progress(call.topic(), call.group(), position.0, &text).await?;
+    Ok(Json::new(&Progressed { position }))
 }
 
 /// The positions for the field `id` of a request. `has_other_names`: it also has positions or offsets.

@@ -91,6 +91,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(scheduled::cancel))
         .routes(routes!(jobs::show))
         .routes(routes!(jobs::done))
+        .routes(routes!(jobs::progress))
         .routes(routes!(keys::list))
         .routes(routes!(jobs::reject))
         .routes(routes!(jobs::release))
@@ -123,7 +124,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         cursor::Cursor, follow::Next, position::Position, read::Found, groups::AlteredGroup, groups::Groups,
         queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
         scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
-        jobs::DoneJobs, jobs::JobSteps, jobs::Promoted, jobs::Rejected, jobs::Released, keys::KeyBacklogs,
+        jobs::DoneJobs, jobs::JobSteps, jobs::Progressed, jobs::Promoted, jobs::Rejected, jobs::Released, keys::KeyBacklogs,
         schedules::ScheduleRun, schedules::Schedules,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
         kafka_transactions::AbortedKafkaTransaction, kafka_transactions::KafkaTransactions,

@@ -1,6 +1,7 @@
 //! Publishes, acknowledges and confirms, all or nothing (P21).
 
 use super::call::Call;
+use super::consume::only_job;
 use super::due::{AtMs, DelayMs, due};
 use super::fields::{Consumer, Name, Offset, Priority, TimeMs, Whole, nulls, only_field};
 use super::level::{Level, Strict};
@@ -104,6 +105,10 @@ pub(super) struct ConfirmPart {
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Vec<Offset>, min_items = 1)]
     offsets: Option<Vec<Whole>>,
+    /// The result of the only job, as for a confirmation outside a transaction
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Payload)]
+    result: Option<Payload>,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -159,11 +164,16 @@ impl Part {
                 let job = job(value, key.as_ref(), headers, *sent_ms, due).priority(priority.0);
                 transaction.publish(&topic.0, &client::Publication { nulls: &nulls.for_client(), ..job })
             }
-            Part::Confirm(Object(ConfirmPart { topic, queue, positions, offsets })) => {
+            Part::Confirm(Object(ConfirmPart { topic, queue, positions, offsets, result })) => {
                 let offsets = offsets.as_ref().map(|offsets| Vec::from_iter(offsets.iter().map(|offset| offset.0)));
                 let path = format!("parts[{index}].confirm.");
                 let jobs = several_messages(call, &topic.0, offsets.as_deref(), positions.as_deref(), &path).await?;
-                transaction.confirm(&topic.0, &queue.0, &jobs)
+                match result {
+                    Some(Payload(result)) => {
+                        transaction.confirm_with_result(&topic.0, &queue.0, only_job(&jobs, &path)?, result)
+                    }
+                    None => transaction.confirm(&topic.0, &queue.0, &jobs),
+                }
             }
             Part::Ack(Object(AckPart { topic, group, position, offset })) => {
                 let (offset, path) = (offset.as_ref().map(|offset| offset.0), format!("parts[{index}].ack."));

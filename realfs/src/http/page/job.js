@@ -29,10 +29,19 @@ import { shown } from "./value.js";
  * @property {string | null} reason
  * @property {boolean} settled
  * @property {string | null} retry
+ * @property {string | null} progress
+ * @property {string | {base64: string} | null} result
+ * @property {string | null} result_state
  */
 
 /** A search by key shows so many of the newest jobs of each partition, and as many retries. */
 const FOUND_MAX = 10;
+/** @type {Record<string, string>} */
+const WHY_NO_RESULT = {
+  dropped: "its result was dropped for lack of room",
+  missing: "its result has expired, or was not stored",
+  omitted: "its result is left out, because those of other queues are large",
+};
 const IS_POSITION = /^\d+:\d+$/;
 
 /** @param {string} topic @param {{partition: number, offset: number}} job */
@@ -50,6 +59,14 @@ export function jobSearch(topic, name = "") {
   field("Job", "job", { type: "search", placeholder: "id, key or 0:17", value: name }),
   el("button", { type: "submit" }, "Find job"));
   return search;
+}
+
+/** @param {Step} step */
+function progressOrResult({ progress, result, result_state: state }) {
+  if (progress) return el("pre", null, `Progress: ${progress}`);
+  if (result === null) return state ? note(WHY_NO_RESULT[state]) : null;
+  if (result === "") return note("its result is empty");
+  return el("pre", null, typeof result === "string" ? `Result: ${result}` : `Result in base64: ${result.base64}`);
 }
 
 /** @param {Step} step */
@@ -80,7 +97,7 @@ function details(step) {
   const deliveries = step.deliveries && many(step.deliveries, "delivery", "deliveries");
   const parts = [...(byState[step.state] ?? []), waits && step.paused && "the queue is paused", deliveries];
   const error = step.error ?? step.reason;
-  return [parts.filter(Boolean).join(" · "), error ? el("pre", { class: "error" }, error) : null];
+  return [parts.filter(Boolean).join(" · "), progressOrResult(step), error ? el("pre", { class: "error" }, error) : null];
 }
 
 /** @param {string} topic @param {number} index */

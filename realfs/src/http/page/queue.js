@@ -100,8 +100,10 @@ function readyByPriority({ topic, shares }) {
 }
 
 /** @param {import("./broker.js").Consumer} queue @returns {[string, string][]} */
-const replacedJobs = ({ metrics }) =>
-  (metrics.replaced_messages_total ? [["replaced", count(metrics.replaced_messages_total)]] : []);
+function rareCounts({ metrics }) {
+  const all = { "replaced": metrics.replaced_messages_total, "dropped results": metrics.dropped_results_total };
+  return Object.entries(all).filter(([, number]) => number).map(([name, number]) => [name, count(number)]);
+}
 
 /** @type {import("./dom.js").Column<Job & import("./api.js").Located>} */
 const ERROR_COLUMN = {
@@ -193,7 +195,7 @@ export function queueView(topic, name, wanted = "ready") {
       heading([name, paused ?? limited], pauseButton(queue), deleteButton(queue)),
       facts([
         ["oldest", age(queue)], ["idle workers", count(queue.metrics.waiting_consumers)],
-        ["failed ever", count(queue.metrics.dead_letters_total)], ...replacedJobs(queue),
+        ["failed ever", count(queue.metrics.dead_letters_total)], ...rareCounts(queue),
       ]),
       readyByPriority(queue),
       el("div", { class: "soft" }, settings.length ? facts(settings) : null),

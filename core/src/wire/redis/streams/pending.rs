@@ -42,7 +42,7 @@ impl RunningCommand {
     pub(super) async fn confirm(&self, of: &StreamGroup, offsets: Vec<u64>) -> Result<(), RequestError> {
         if !offsets.is_empty() {
             let (topic, group) = of.parts();
-            let request = command::Confirm { topic, group, offsets, any: true, level: None };
+            let request = command::Confirm { topic, group, offsets, any: true, level: None, result: None };
             self.client.call(request).await.map_err(|error| of.error(error))?;
         }
         Ok(())
@@ -145,7 +145,10 @@ pub(super) fn xack(_: Setup, words: &mut StreamWords<'_>) -> Parsed {
     offsets.dedup();
     Ok(match offsets.is_empty() {
         true => answer(|out| out.integer(0)),
-        false => in_form(command::Confirm { topic, group, offsets, any: true, level: None }.into(), StreamForm::Number),
+        false => in_form(
+            command::Confirm { topic, group, offsets, any: true, level: None, result: None }.into(),
+            StreamForm::Number,
+        ),
     })
 }
 

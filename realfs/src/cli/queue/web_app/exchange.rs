@@ -1,5 +1,6 @@
 //! One request to the web application, on a connection of its own.
 
+use crate::cli::exec::keep_result;
 use crate::text;
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
@@ -40,6 +41,8 @@ pub(super) enum Answer {
         retry_after: Option<Duration>,
         /// The beginning of its body, or where it redirects to.
         text: String,
+        /// It is cut if it is too large for a result.
+        body: Vec<u8>,
     },
     /// Nothing was sent.
     Unreachable(String),
@@ -206,15 +209,16 @@ async fn ask(mut connection: SendRequest<Full<Bytes>>, request: Request) -> Resu
     // An application can send its status early, and still work on the job.
     while let Some(frame) = body.frame().await {
         match frame {
-            Ok(frame) => kept.extend(frame.data_ref().into_iter().flatten().take(KEPT_BYTES - kept.len())),
+            Ok(frame) => keep_result(&mut kept, frame.data_ref().map_or(&[], |data| &data[..])),
             Err(error) if head.status.is_success() && !lacks_only_close_notify(&error, &head.headers) => {
                 return Err(error);
             }
             Err(_) => break,
         }
     }
-    let text = String::from_utf8_lossy(location.map_or(&kept[..], |to| to.as_bytes())).trim().to_owned();
-    Ok(Answer::Response { status: head.status.as_u16(), retry_after: retry_after(&head.headers), text })
+    let beginning = &kept[..kept.len().min(KEPT_BYTES)];
+    let text = String::from_utf8_lossy(location.map_or(beginning, |to| to.as_bytes())).trim().to_owned();
+    Ok(Answer::Response { status: head.status.as_u16(), retry_after: retry_after(&head.headers), text, body: kept })
 }
 
 /// A body without a length ends with its connection, and some servers close that without ending TLS first.

@@ -138,7 +138,8 @@ impl WebApp {
                 if has_broken_off { Verdict::Interrupted } else { Verdict::Failed }
             }
         };
-        Ending { status, summary: escape::text(&reason) + advice(status), ..Ending::new(verdict, reason) }
+        let output = if let Answer::Response { body, .. } = answer { body } else { Vec::new() };
+        Ending { status, output, summary: escape::text(&reason) + advice(status), ..Ending::new(verdict, reason) }
     }
 
     /// An interrupted job may have crashed the application, or may only have run beside the one that did.

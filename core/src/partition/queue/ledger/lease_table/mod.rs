@@ -65,7 +65,22 @@ use pending::PendingJobs;
 pub(in crate::partition::queue) struct LastRun {
     pub(crate) deliveries: u32,
     pub(crate) consumer: Option<Consumer>,
-    pub(crate) began: Option<Instant>,
+    began: Option<Instant>,
+}
+
+impl LastRun {
+    #[inline]
+    fn of(deliveries: u32, state: LeaseState) -> LastRun {
+        let began = state.delivery().filter(|delivery| !delivery.spans_restart).map(|delivery| delivery.at);
+        let consumer = if let LeaseState::Leased { consumer, .. } = state { Some(consumer) } else { None };
+        LastRun { deliveries, consumer, began }
+    }
+
+    /// `None`: a restart came between, or nobody had its lease.
+    #[inline]
+    pub(crate) fn ran_ms(&self, now: Instant) -> Option<u32> {
+        self.began.map(|began| now.ms_since(began).try_into().unwrap_or(u32::MAX))
+    }
 }
 
 /// The state of every message of one queue. The module's documentation lists the states.
@@ -388,9 +403,12 @@ impl LeaseTable {
         if deliveries >= FAILING_DELIVERIES {
             self.failing.remove(&offset);
         }
-        let began = state.delivery().filter(|delivery| !delivery.spans_restart).map(|delivery| delivery.at);
-        let consumer = if let LeaseState::Leased { consumer, .. } = state { Some(consumer) } else { None };
-        Some(LastRun { deliveries, consumer, began })
+        Some(LastRun::of(deliveries, state))
+    }
+
+    /// What would be known of a message if it were finished now. `None`: it is not pending.
+    pub(crate) fn last_run(&self, offset: Offset) -> Option<LastRun> {
+        self.pending.get(&offset).map(|pending| LastRun::of(pending.deliveries, pending.state.clone()))
     }
 
     /// As [`PendingMessage::due_ms`]. `None`: the message is not pending.
