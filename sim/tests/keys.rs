@@ -581,3 +581,18 @@ fn p16_the_id_of_a_replaced_job_stays_in_use() {
     }
     assert_eq!(shop.work(), "a2");
 }
+
+#[test]
+fn p29_a_pause_is_shown_and_can_be_ended_after_a_restart() {
+    let mut shop = Shop::new(plain(), "", "fair=yes");
+    shop.publish("a1");
+    assert_eq!(shop.reserve(1), "a1");
+    shop.expect("RELEASE @t q 0 600000 pause-key", "ABORTED");
+    shop.restart();
+    shop.expect("BACKLOGS @t q 9", "KEY waiting=0 running=0 limitedBy=key-pause key=a\n");
+    shop.expect("JOB @t 0", "state=retrying");
+    shop.publish("a2");
+    assert_eq!(shop.reserve(9), "");
+    shop.expect("PROMOTE @t q 0", "PROMOTED 1");
+    assert_eq!(shop.work(), "a1 a2");
+}

@@ -143,11 +143,22 @@ fn p29_p31_a_rust_handler_pauses_its_key_and_then_tells_its_progress_and_its_res
 
 #[test]
 fn p29_a_command_pauses_its_key_and_http_lists_that() {
-    let shop = Shop::new("--fair yes", &["limited", "free"]);
+    let shop = Shop::new("--key-concurrency 1", &["limited", "free"]);
     shop.http("POST", "messages", json!({"key": "limited", "value": "limited"}));
     let script = r#"[ "$(cat)" = free ] || exit 75"#;
     let flags = ["--exec", script, "--pause-key-on", "75", "--pause-key-for", "1h"];
     assert_eq!(shop.work(&flags), "1 confirmed, 0 given back\n");
     let key = shop.http("GET", "queues/q/keys", Value::Null).1["keys"][0].clone();
     assert_eq!((&key["key"], &key["limited_by"]), (&json!("limited"), &json!("key-pause")));
+}
+
+#[test]
+fn p31_the_result_of_a_key_is_that_of_its_newest_job() {
+    let shop = Shop::new("--keep-results 1h", &[]);
+    for version in ["first", "second"] {
+        shop.says(&format!("pub @t --key manual {version}"));
+        assert_eq!(shop.job("--key manual --result"), (8, Vec::new()));
+        shop.work(&["--exec", "cat"]);
+        assert_eq!(shop.job("--key manual --result"), (0, version.into()));
+    }
 }

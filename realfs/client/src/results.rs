@@ -82,7 +82,11 @@ impl<T: Transport> Session<T> {
             let mut words = vec![Word::Text(&name)];
             words.extend(queue.map(|queue| Word::Bytes("queue", queue.as_bytes())));
             words.extend((!left.is_zero()).then(|| Word::Setting("wait", &wait_ms)));
-            let steps = self.list("JOB", Some(topic), &words, "JOB ", step).await?;
+            let steps = match self.list("JOB", Some(topic), &words, "JOB ", step).await {
+                // The next request connects again.
+                Err(error) if error.is_indeterminate() && begun.elapsed() < wait => continue,
+                steps => steps?,
+            };
             if begun.elapsed() >= wait || steps.iter().all(|step| step.state.has_ended()) {
                 return Ok(steps);
             }

@@ -12,10 +12,14 @@ use super::{escape, hints, time, values};
 use crate::exit;
 use crate::job_steps::object;
 use plimsoll_client::JobName;
+use plimsoll_client::worker_policy::is_temporary;
 use plimsoll_client::{Client, Code, FoundJobs, JobSearch, JobState, JobStep, Position};
 use std::cmp::Ordering;
 use std::io::Write;
 use std::time::{Duration, Instant};
+
+/// During a wait, a broker that is away is asked again after this time.
+const PAUSE: Duration = Duration::from_millis(200);
 
 /// Tell what has become of a job
 #[derive(clap::Args, Debug)]
@@ -55,7 +59,7 @@ pub(crate) struct Args {
     /// Wait so long until the job has ended, in --queue or in all queues
     #[arg(long, value_name = "TIME", value_parser = values::duration)]
     wait: Option<Duration>,
-    /// Print only its result, byte for byte. The queue needs --keep-results
+    /// Print only its result, byte for byte. Of a key, that of its newest job. The queue needs --keep-results
     #[arg(long, conflicts_with = "json")]
     result: bool,
     /// Print an array of JSON objects
@@ -89,10 +93,12 @@ fn show(args: &Args) -> Result<i32, Failure> {
     if args.wait.is_some() || args.result {
         steps = await_end(&mut client, args, steps)?;
     }
-    let is_late = args.wait.is_some() && steps.iter().any(|step| !step.state.has_ended());
-    if is_late {
-        complain("job", "it has not ended yet; ask again, or raise --wait");
+    let unfinished = steps.iter().find(|step| args.wait.is_some() && !step.state.has_ended());
+    if let Some(JobStep { position, queue, state, .. }) = unfinished {
+        let (queue, state) = (escape::text(queue), state.as_str());
+        complain("job", format_args!("{position} is still {state} in {queue}; ask again, or raise --wait"));
     }
+    let is_late = unfinished.is_some();
     let (mut out, mut is_found) = (output(), !steps.is_empty());
     if args.result {
         let result = if is_found && !is_late { only_result(&steps)? } else { None };
@@ -126,8 +132,13 @@ fn await_end(client: &mut Client, args: &Args, found: Vec<JobStep>) -> Result<Ve
             steps.push(step);
             continue;
         }
-        let left = args.wait.unwrap_or_default().saturating_sub(begun.elapsed());
-        steps.extend(client.await_job(&args.at.topic, JobName::Position(step.position), Some(&step.queue), left)?);
+        loop {
+            let left = args.wait.unwrap_or_default().saturating_sub(begun.elapsed());
+            match client.await_job(&args.at.topic, JobName::Position(step.position), Some(&step.queue), left) {
+                Err(error) if is_temporary(&error) && !left.is_zero() => std::thread::sleep(PAUSE),
+                ended => break steps.extend(ended?),
+            }
+        }
     }
     Ok(steps)
 }
@@ -181,14 +192,17 @@ fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
     if !steps.is_empty() {
         return Ok(steps);
     }
-    let mut requested = JobSearch::new().last(args.last.into());
+    let mut requested = JobSearch::new().last(if args.result { 1 } else { args.last.into() });
     if let Some(id) = id {
         requested = requested.id(id);
     }
     if let Some(key) = key {
         requested = requested.key(key.as_bytes());
     }
-    let steps = search(client, topic, logs.clone(), requested)?;
+    let FoundJobs { steps, left_out, .. } = search(client, topic, logs.clone(), requested)?;
+    if left_out > 0 && !args.result {
+        complain("job", format_args!("{left_out} older ones are left out; raise --last to see them"));
+    }
     // This comes last, because an id or a key can have the same shape.
     if steps.is_empty()
         && let (Some(offset), [log]) = (args.job.as_deref().and_then(offset_in_redis_id), &logs[..])
@@ -207,7 +221,11 @@ pub(super) fn steps_with_id(client: &mut Client, topic: &str, id: &str) -> Resul
         return Ok(steps);
     }
     let logs = partitions::logs(client, topic)?;
-    search(client, topic, logs, JobSearch::new().id(id))
+    let FoundJobs { steps, left_out, .. } = search(client, topic, logs, JobSearch::new().id(id))?;
+    if left_out > 0 {
+        complain("job", format_args!("{left_out} older jobs with that id are left out"));
+    }
+    Ok(steps)
 }
 
 /// `XADD` returns `17-1` for the offset 17.
@@ -215,7 +233,7 @@ fn offset_in_redis_id(name: &str) -> Option<u64> {
     name.strip_suffix("-1")?.parse().ok()
 }
 
-fn search(client: &mut Client, topic: &str, logs: Vec<Log>, requested: JobSearch<'_>) -> Result<Vec<JobStep>, Failure> {
+fn search(client: &mut Client, topic: &str, logs: Vec<Log>, requested: JobSearch<'_>) -> Result<FoundJobs, Failure> {
     let [start, end] = ["start", "end"].map(|word| word.parse::<Bound>().expect("it is a place"));
     let scans = Scan::plan(client, logs, start, end, Duration::ZERO)?;
     let progress = progress::begin("job", Unit::Messages, scans.iter().map(Scan::size).sum());
@@ -229,14 +247,11 @@ fn search(client: &mut Client, topic: &str, logs: Vec<Log>, requested: JobSearch
     };
     let found = client.search_jobs(topic, requested.on_progress(&show_progress));
     progress.finish_and_clear();
-    let FoundJobs { steps, left_out, .. } = found?;
-    if left_out > 0 {
-        complain("job", format_args!("{left_out} older ones are left out; raise --last to see them"));
-    }
-    if steps.is_empty() {
+    let found = found?;
+    if found.steps.is_empty() {
         HeldBack::new("job", Some(topic)).tell(client);
     }
-    Ok(steps)
+    Ok(found)
 }
 
 fn details(step: &JobStep) -> String {

@@ -100,7 +100,7 @@ impl Queue {
 
     /// A retry would only repeat the work. Returns what to wait for, or else fails with the error for the worker.
     fn fail_for_result(&mut self, cx: &mut Context, topic: &PartitionState, job: Offset) -> HandlerResult {
-        let error = format!("its result is too large; the limit is {RESULT_BYTES_MAX} bytes, within one request");
+        let error = format!("its result is too large (over {} KiB, or for one request)", RESULT_BYTES_MAX >> 10);
         if let Err(wait) = self.record_rejection(cx, job, &error)? {
             return Ok(wait);
         }

@@ -95,14 +95,21 @@ class Consumer:
         try:
             self._pollers[session] += 1
             while True:
-                link = yield from session.connect()
-                left_ms = max(0, math.ceil((deadline - time.monotonic()) * 1000))
-                is_alone = not link.held and self._pollers[session] == 1
-                steps = yield from session.exchange(link, request(min(left_ms, SHORT_POLL_MS) if is_alone else 0))
-                if time.monotonic() >= deadline or all(step.has_ended for step in steps):
-                    return steps
+                try:
+                    link = yield from session.connect()
+                    left_ms = max(0, math.ceil((deadline - time.monotonic()) * 1000))
+                    is_alone = not link.held and self._pollers[session] == 1
+                    steps = yield from session.exchange(link, request(min(left_ms, SHORT_POLL_MS) if is_alone else 0))
+                except (ConnectionLost, Refused) as error:
+                    is_away = isinstance(error, ConnectionLost) or error.code in ("STARTING", "STOPPING")
+                    if not is_away or time.monotonic() >= deadline:
+                        raise
+                    is_alone = False
+                else:
+                    if time.monotonic() >= deadline or all(step.has_ended for step in steps):
+                        return steps
                 if not is_alone:
-                    yield Wait(Signal(), min(left_ms, SHORT_POLL_MS) / 1000)
+                    yield Wait(Signal(), SHORT_POLL_MS / 1000)
         finally:
             self._pollers[session] -= 1
 

@@ -381,6 +381,9 @@ class Slot:
             # The queue does not go by keys, or the broker allows no such delay.
             if refused.code != "BAD_REQUEST":
                 raise
+            if later.pause_key:
+                log.warning("%s: the key of job %s is not paused: %s", self._shared, _name(job, job.offset), refused)
+                return await self._release(job, RetryLater(later.delay_ms))
             log.error("%s: job %s has failed, because its RetryLater is refused: %s", self._shared, _name(job, job.offset), refused)
             await self._abort(job, str(refused))
 

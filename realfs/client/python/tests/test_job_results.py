@@ -35,6 +35,25 @@ class Threads(WorkerCase):
             self.gate.set()
             self.assertEqual([step.result for step in steps], [b"\xff a", b"\xff b"])
 
+    def test_a_wait_outlasts_a_restart(self):
+        self.client.publish("a", id="a")
+        with ThreadPoolExecutor(1) as threads:
+            waiter = threads.submit(self.connect().job, id="a", wait_ms=PATIENCE * 1000)
+            self.client.job(id="a", wait_ms=100)
+            self.restart()
+            self.work(lambda job: set_result("late"), self.connect())
+            self.assertEqual(waiter.result()[-1].result, b"late")
+
+    def test_a_queue_that_is_not_fair_only_delays_the_job(self):
+        def handle(job):
+            raise RetryLater(3_600_000, pause_key=True)
+
+        self.client.configure("q", fair=False, max_deliveries=1)
+        self.client.publish("a", id="a", key="limited")
+        self.work(handle)
+        self.wait_for_log("is not paused")
+        wait_until(lambda: self.client.job(id="a")[0].state == "retrying")
+
     def test_a_result_that_is_too_large_is_not_retried(self):
         for id in "ab":
             self.client.publish(id, id=id)

@@ -37,6 +37,12 @@ pub enum Notice {
         /// How many slots it has.
         slots: usize,
     },
+    /// A job was given back for later, but the queue can't pause its key.
+    #[non_exhaustive]
+    KeyNotPaused {
+        /// The broker's refusal.
+        error: Error,
+    },
     /// The worker was stopped, and waits for a handler whose job it has lost.
     #[non_exhaustive]
     StopWaits {
@@ -110,6 +116,9 @@ impl fmt::Display for Notice {
                 "jobs that have timed out or were lost hold every slot ({slots}), so no other job runs; let the \
                  handler ask should_stop, or restart the worker"
             ),
+            Notice::KeyNotPaused { error } => {
+                write!(f, "a job comes again later, but its key is not paused; make the queue fair ({error})")
+            }
             Notice::StopWaits { offset } => {
                 write!(f, "the stop waits for the handler of offset {offset}, whose result no longer counts")
             }

@@ -228,10 +228,7 @@ impl<'a, P: Policy> Slot<'a, P> {
         if kind == GiveBackKind::PauseKey {
             match self.settle(lease, |lease, client| lease.pause_key(client, delay_ms)) {
                 // The queue does not go by keys.
-                Err(error) if error.is(Code::BadRequest) => {
-                    let reason = format!("its key is not paused: {error}");
-                    (self.plan.report)(&Notice::Failed { offset: lease.offset(), reason });
-                }
+                Err(error) if error.is(Code::BadRequest) => (self.plan.report)(&Notice::KeyNotPaused { error }),
                 released => return released.map(|()| Settled::Released),
             }
         }

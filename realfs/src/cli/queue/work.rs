@@ -238,6 +238,7 @@ fn print_notice(notice: &Notice) {
     };
     match notice {
         Notice::Gap { first, next } => complain("queue work", format_args!("GAP {first} {next}{suffix}")),
+        Notice::KeyNotPaused { .. } => complain("queue work", notice),
         Notice::Retrying(error) if !error.is(Code::DiskFull) => complain("queue work", notice),
         _ => {}
     }
@@ -573,10 +574,18 @@ impl<'a> CommandPolicy<'a> {
         self.shared.running.load(Ordering::Acquire) > 0 && self.has_ready_jobs(client)
     }
 
-    /// The same for a limit of the queue.
+    /// The same for a limit of the queue. The jobs of a paused key count as delayed instead.
     fn has_limited_jobs(&self, client: &mut Client) -> bool {
         let limits = ["concurrency", "rate", "key-concurrency", "key-rate"];
-        limits.iter().any(|limit| self.settings.number(limit).is_some()) && self.has_ready_jobs(client)
+        limits.iter().any(|limit| self.settings.number(limit).is_some())
+            && self.has_ready_jobs(client)
+            && !self.are_all_keys_paused(client)
+    }
+
+    fn are_all_keys_paused(&self, client: &mut Client) -> bool {
+        const KEYS_MAX: u64 = 100;
+        let keys = client.backlogs(&self.args.at.topic, &self.args.group, KEYS_MAX).unwrap_or_default();
+        !keys.is_empty() && keys.iter().all(|key| key.limited_by.as_deref() == Some("key-pause"))
     }
 
     fn has_ready_jobs(&self, client: &mut Client) -> bool {

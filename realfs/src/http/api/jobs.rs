@@ -203,6 +203,9 @@ async fn await_end(
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Progress {
+    /// Has no effect, because no lease is needed
+    #[serde(default, rename = "consumer")]
+    _consumer: Consumer,
     /// The job
     position: Position,
     /// Any text. The broker keeps 1,024 bytes of it, until the delivery ends
@@ -218,7 +221,7 @@ pub(super) struct Progressed {
 /// Tell how far a running job is. That needs no lease, so a web application can do it for the job that it was sent
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/progress", request_body = Progress)]
 pub(super) async fn progress(call: Call) -> Result<Json<Progressed>, HttpError> {
-    let Object(Progress { position, text }) = call.body()?;
+    let Object(Progress { position, text, .. }) = call.body()?;
     call.client().await?.progress(call.topic(), call.group(), position.0, &text).await?;
     Ok(Json::new(&Progressed { position }))
 }

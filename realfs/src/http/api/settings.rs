@@ -36,7 +36,8 @@ pub(super) fn pairs(settings: &Map<String, Value>) -> Result<Vec<(&str, String)>
             Value::Number(number) => number.to_string(),
             Value::String(word) if word.parse::<u64>().is_err() => word.clone(),
             _ => {
-                let message = format!("must be a number or a word, not {value}");
+                let advice = if value.is_boolean() { r#"; write "yes" or "no""# } else { "" };
+                let message = format!("must be a number or a word, not {value}{advice}");
                 return Err(HttpError::invalid(&format!("settings.{name}"), &message));
             }
         };

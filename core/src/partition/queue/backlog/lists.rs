@@ -6,7 +6,7 @@ use crate::budget::meter;
 use crate::format::backlog::BacklogEntry;
 use crate::io::Io;
 use crate::units::{Instant, Offset};
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
@@ -87,24 +87,29 @@ impl Backlog {
         self.turns().map_or_else(|| self.ready.contains(&rank(entry)), |turns| turns.contains(entry.key, rank(entry)))
     }
 
-    /// The keys with the most due messages, the largest first. Their running jobs are not counted yet.
+    /// The keys with the most due messages, the largest first, and then the paused ones without any. Their running jobs
+    /// are not counted yet.
     pub(in crate::partition::queue) fn largest(&self, io: &Io, max: u64, now: Instant) -> Vec<KeyBacklog> {
         let in_turns = self.turns().into_iter().flat_map(Turns::all_keys);
+        let pauses = BTreeMap::from_iter(self.turns().into_iter().flat_map(Turns::pauses));
         let mut largest = BTreeSet::new();
-        for key in in_turns.chain(self.keys.keys().copied()).chain(self.parking.all_keys()) {
+        for key in in_turns.chain(self.keys.keys().chain(pauses.keys()).copied()).chain(self.parking.all_keys()) {
             io.spend(meter::ENTRY);
-            largest.insert((Reverse(self.due_messages_of(key)), key));
+            let waiting = self.due_messages_of(key);
+            if waiting > 0 || pauses.contains_key(&key) {
+                largest.insert((Reverse(waiting), key));
+            }
             if largest.len() as u64 > max {
                 largest.pop_last();
             }
         }
         let mut backlogs = Vec::new();
-        for (Reverse(waiting), key) in largest.into_iter().filter(|(Reverse(waiting), _)| *waiting > 0) {
+        for (Reverse(waiting), key) in largest {
             let of_line = self.keys.get(&key).map(|line| *line.behind.back().unwrap_or(&line.first));
             backlogs.push(KeyBacklog {
                 hash: key,
                 key: None,
-                job: of_line.or_else(|| self.turns()?.last_job_of(key)).map(|job| job.0),
+                job: of_line.or_else(|| self.turns()?.last_job_of(key)).or(pauses.get(&key).copied()).map(|job| job.0),
                 waiting,
                 running: 0,
                 limited_by: self.turns().and_then(|turns| turns.reached_limit(key, now)),

@@ -118,6 +118,11 @@ impl Turns {
         self.lines.keys().copied()
     }
 
+    /// The paused keys, each with a job that pauses it.
+    pub(super) fn pauses(&self) -> impl Iterator<Item = (u64, Offset)> {
+        self.pausing.iter().map(|(job, key)| (*key, *job))
+    }
+
     pub(super) fn last_job_of(&self, key: u64) -> Option<Offset> {
         self.line(key).next_back().map(|(_, _, offset)| *offset)
     }

@@ -152,7 +152,12 @@ impl LeaseTable {
                 leases.failing.insert(Offset(*offset));
             }
             let (deliveries, is_promoted) = (kept.deliveries, kept.due_ms == BacklogEntry::PROMOTED_AT_MS);
-            leases.insert(Offset(*offset), Pending { deliveries, is_promoted, ..Pending::new(since, state) });
+            let mut pending = Pending { deliveries, is_promoted, ..Pending::new(since, state) };
+            // Only a RELEASE leaves a delay without a delivery.
+            if deliveries == 0 && left_ms > 0 {
+                pending.reason = Reason::Aborted;
+            }
+            leases.insert(Offset(*offset), pending);
         }
         leases
     }
