@@ -3,7 +3,7 @@
 //!
 //! Nothing is stored. A start counts the leases that it finds, and no key has a token.
 
-use super::limiters::{Rate, TokenBucket};
+use super::token_bucket::{Rate, TokenBucket};
 use crate::api::QueueLimit;
 use crate::budget::account::{Account, Reservation};
 use crate::io::LogKey;

@@ -12,6 +12,7 @@ pub(crate) mod notice;
 pub(crate) mod statistics;
 pub(crate) mod tasks;
 pub(crate) mod timers;
+pub(crate) mod token_bucket;
 
 use crate::access::Right;
 use crate::acl::ProvisionedUsers;

@@ -1,7 +1,7 @@
 //! What the settings of a work queue make of the keys of its jobs.
 
 use crate::context::key_limiter::KeyLimits;
-use crate::context::limiters::Rate;
+use crate::context::token_bucket::Rate;
 use crate::queue_settings::{QueueSetting, QueueSettings};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
