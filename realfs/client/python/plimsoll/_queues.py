@@ -7,6 +7,7 @@ from datetime import datetime
 
 from . import _requests as requests
 from ._engine import Engine
+from ._errors import Refused
 from ._protocol import Gap, Message
 from ._requests import Lease, Setting
 from ._steps import Steps
@@ -18,7 +19,12 @@ def create(
     """Whether the queue is new. A return says that it has these settings."""
     opened = yield from engine.ask(requests.create_queue(topic, queue, at, settings))
     if not opened.is_new and settings:
-        yield from engine.ask(requests.expect_settings(topic, queue, settings))
+        try:
+            yield from engine.ask(requests.expect_settings(topic, queue, settings))
+        except Refused as refused:
+            if refused.cause != "other-settings":
+                raise
+            raise Refused(f"{refused.code};cause={refused.cause}", f"{refused.sentence}; configure changes that") from None
     return opened.is_new
 
 
