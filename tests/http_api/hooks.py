@@ -36,9 +36,19 @@ RULES = [
     "is a priority, and there can be",
     "which priorities would break",
     "which would break order=key",
+    "debounce can't tell the latest job",
     # Whether a setting has an effect depends on those that the queue has.
     "has no effect without",
     "so a retry-ms of",
+    # So does whether the settings for keys go together, and whether a queue knows its keys.
+    "key-concurrency and key-rate need turns",
+    "so key-concurrency must be off",
+    "and debounce only the latest",
+    "so debounce-max-ms must be off",
+    "set fair=yes",
+    # One field narrows another.
+    "because the key is paused for so long",
+    "belongs to one job",
     # Answers, which have the same schema, show 0 for these settings.
     "or off to retry it for ever",
     "or off for no limit",
