@@ -167,10 +167,17 @@ fn p19_the_standby_takes_over_after_a_failed_force_before_a_close() {
     first.wait_until_ready();
     let mut second = launch("second");
     first.wait_for_line("PAIR_READY");
-    assert_eq!(Connection::open(first.address()).ask("PUB @orders REPLICATED one"), "OK 0 REPLICATED");
+    let mut producer = Connection::open(first.address());
+    assert_eq!(producer.ask("PUB @earlier REPLICATED zero"), "OK 0 REPLICATED");
+    // The file can become idle before the store has answered.
+    let reply = producer.ask("PUB @orders REPLICATED one");
     assert_eq!(first.wait().code(), Some(4));
     second.wait_until_ready();
-    assert_eq!(second.read_all("orders"), [b"one"]);
+    assert_eq!(second.read_all("earlier"), [b"zero"]);
+    if !reply.starts_with("ERR HALTED ") {
+        assert_eq!(reply, "OK 0 REPLICATED");
+        assert_eq!(second.read_all("orders"), [b"one"]);
+    }
 }
 
 #[test]
