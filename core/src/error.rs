@@ -179,6 +179,10 @@ pub(crate) enum ErrorKind {
     ResultTooLarge,
     /// [`Code::NoGroup`]: the topic has no such schedule.
     NoSchedule,
+    /// [`Code::NoGroup`]: there is no such flow.
+    NoFlow,
+    /// [`Code::BadRequest`]: the flow is done or cancelled.
+    FlowEnded,
     /// [`Code::NoCopies`], and that will not pass: the broker was started without any.
     NoCopiesConfigured,
     /// [`Code::BadRequest`] for a command of Redis, whose clients expect the word `ERR`.
@@ -201,12 +205,13 @@ impl ErrorKind {
             ErrorKind::BadHeaderName => Code::BadName,
             ErrorKind::TimedOut => Code::NotReserved,
             ErrorKind::ResultTooLarge => Code::TooLarge,
-            ErrorKind::NoSchedule => Code::NoGroup,
+            ErrorKind::NoSchedule | ErrorKind::NoFlow => Code::NoGroup,
             ErrorKind::ResultDropped => Code::OverMemory,
             ErrorKind::AskPartner => Code::Starting,
             ErrorKind::NoCopiesConfigured => Code::NoCopies,
             ErrorKind::UnknownVerb
             | ErrorKind::OtherSettings
+            | ErrorKind::FlowEnded
             | ErrorKind::DelayTooLong
             | ErrorKind::BadQueueSetting(_)
             | ErrorKind::BadHeader

@@ -10,6 +10,7 @@ mod decoders;
 mod escape;
 mod exit;
 mod http;
+mod flow_json;
 mod job_steps;
 mod json;
 mod letters;

@@ -60,6 +60,10 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
         "The topic refuses a run of a [schedule](schedules.md). The broker keeps trying."),
     (&["SCHEDULE_REMOVED topic=… schedule=… reason=…"], Info,
         "Its topic is gone."),
+    (&["FLOW_JOB_FAILED flow=… topic=… job=… state=…"], Warning,
+        "A job of a [flow](flows.md) has ended without a confirmation, and no other job of it is in that state."),
+    (&["FLOW_WAITS flow=… topic=… reason=…"], Warning,
+        "The topic refuses the follow-up of a flow. The broker keeps trying."),
     (&["GROUP_NOT_STORED group=… reason=…"], Warning,
         "The disk is slow or full, so a change to the members of this Kafka group is not durable. The reason says \
          whether they wait or go on."),

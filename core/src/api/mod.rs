@@ -23,6 +23,7 @@ pub(crate) use assignment::{Assignment, subscribed_topics};
 pub(crate) use broker_config::{BrokerConfig, broker_configs};
 pub(crate) use change::{UnreplicatedReply, may_mean_done, not_replicated};
 pub(crate) use data::arguments::{Awaited, Claim, OperationId, ReadFrom, SeekTo, WaitingKind, name_of};
+pub(crate) use data::flows::{FlowJobView, FlowState, FlowView, JobSelection};
 pub(crate) use data::jobs::{
     ConfirmedResult, DeadLetterIds, DoneJob, JobFailure, JobInQueue, JobStage, JobState, JobStep, KeyBacklog, KeyWait,
     ResultSource, SearchResult, StepResult,
@@ -56,12 +57,12 @@ pub(crate) use level::LEVELS;
 pub use level::{ByLevel, Level};
 pub(crate) use messages::{Isolation, StoredItem};
 pub(crate) use messages::{Item, Messages};
-pub use publish::{Attributes, Content, Publish, TopicRef};
+pub use publish::{Attributes, Content, FlowEntry, Publish, TopicRef};
 pub(crate) use queries::{PARTITION_METADATA_BYTES, ResultSize};
 pub(crate) use reply::Reply;
 pub(crate) use request::{
-    AsConsumer, BrokerCommand, Command, ConfigCommand, FanOut, GroupCommand, JobsCommand, KafkaGroupCommand,
-    KafkaTopicCommand, LogCommand, PartitionCommand, QueueCommand, Request, ScheduleCommand, SessionCommand,
-    ShareCommand, TopicCommand, Transaction, TransactionCommand, command,
+    AsConsumer, BrokerCommand, Command, ConfigCommand, FanOut, FlowCommand, GroupCommand, JobsCommand,
+    KafkaGroupCommand, KafkaTopicCommand, LogCommand, PartitionCommand, QueueCommand, Request, ScheduleCommand,
+    SessionCommand, ShareCommand, TopicCommand, Transaction, TransactionCommand, command,
 };
 pub(crate) use watch::{Watch, WatchList, Watcher};

@@ -3,10 +3,12 @@
 use super::{Body, Level};
 use crate::format::features::FrameFeatures;
 use crate::format::fingerprint;
+use crate::format::flow::JobKey;
 use crate::format::job::{self, Due};
 use crate::format::message::{Batch, Fingerprint, Head, Message, Nulls};
 use alloc::borrow::Cow;
 use alloc::rc::Rc;
+use alloc::string::String;
 use alloc::vec::Vec;
 
 /// The [escaped](crate::format::names) topic name in a request. `None` is the default topic. The codec has
@@ -24,8 +26,19 @@ pub struct Publish {
     pub id: Option<(u64, u32)>,
     /// Which partition of a topic with priorities takes it. 0 also once `topic` names that partition.
     pub priority: u32,
+    /// The flow to which it adds its jobs.
+    pub flow: Option<Rc<FlowEntry>>,
     /// The message or the batch.
     pub content: Content,
+}
+
+/// How a publish joins a flow (P32).
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct FlowEntry {
+    /// Escaped.
+    pub(crate) name: String,
+    /// It is the retry of this job, and joins only if that is a failed job of the flow.
+    pub(crate) retried: Option<JobKey>,
 }
 
 /// The content of one publish.
@@ -190,6 +203,18 @@ impl Attributes {
 }
 
 impl Publish {
+    /// Messages of the broker's own, for a log that the caller has chosen.
+    pub(crate) fn of_broker(batch: Batch) -> Publish {
+        Publish {
+            topic: None,
+            level: Level::Durable,
+            id: None,
+            priority: 0,
+            flow: None,
+            content: Content::Batch(batch),
+        }
+    }
+
     /// How many messages it publishes.
     pub fn count(&self) -> u32 {
         self.batch().unwrap_or(1)

@@ -5,11 +5,11 @@
 
 use crate::acl::UserRegistry;
 use crate::api::{
-    AppendResult, Cluster, ConsumerStatus, DoneJob, FoundOffset, GroupCommits, GroupReport, GroupStatus, GroupView,
-    HeartbeatResult, Hello, JobInQueue, JobStep, KeyBacklog, KeyWait, Level, LogContents, LogDescription, Messages,
-    PartitionList, PartitionName, PendingStatus, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueScope,
-    QueueStatus, ScheduleView, ScrubStatus, SearchResult, SessionView, SettingValue, Slice, SyncResult, TopicConfigs,
-    TopicStatus, TransactionPage, TransactionView, WaitingState,
+    AppendResult, Cluster, ConsumerStatus, DoneJob, FlowJobView, FlowView, FoundOffset, GroupCommits, GroupReport,
+    GroupStatus, GroupView, HeartbeatResult, Hello, JobInQueue, JobStep, KeyBacklog, KeyWait, Level, LogContents,
+    LogDescription, Messages, PartitionList, PartitionName, PendingStatus, ProduceRules, ProducerEpoch, ProducerView,
+    QueueProgress, QueueScope, QueueStatus, ScheduleView, ScrubStatus, SearchResult, SessionView, SettingValue, Slice,
+    SyncResult, TopicConfigs, TopicStatus, TransactionPage, TransactionView, WaitingState,
 };
 use crate::effect::FileRange;
 use crate::error::RequestError;
@@ -255,6 +255,12 @@ pub(crate) enum Reply {
     // ---- schedules ----
     /// `SCHEDULE …` lines.
     Schedules(Vec<ScheduleView>),
+
+    // ---- flows ----
+    /// `FLOW …` lines.
+    Flows(Vec<FlowView>),
+    /// `FLOWJOB …` lines.
+    FlowJobs(Vec<FlowJobView>),
 
     // ---- Kafka's groups ----
     KafkaGroups(Vec<GroupView>),

@@ -63,6 +63,9 @@ impl Broker {
                 if let Some(replication) = replication {
                     partitions.log(key).into_iter().for_each(|log| replication.durable_moved(log));
                 }
+                if self.flows.are_in_use() {
+                    self.flows().durable_moved(key);
+                }
             }
             Notice::Aborted => maintenance.transaction_aborted(cx, partitions),
             Notice::RecordsLost(key) => {
@@ -71,7 +74,8 @@ impl Broker {
             }
             Notice::Rolled => maintenance.rolled(cx, partitions),
             Notice::Confirmed(partition) => maintenance.confirmed(cx, partitions, partition),
-            Notice::DeadLetter(letter) => dead_letters.add(cx, catalogue, partitions, *letter),
+            Notice::DeadLetter(letter) => self.flows().note_dead_letter(letter),
+            Notice::NotedDeadLetter(letter) => dead_letters.add(cx, catalogue, partitions, *letter),
             Notice::Damaged => maintenance.heal_for_readers(cx, partitions),
             Notice::CloseFiles(files) => {
                 sessions.let_go_of(cx, &files);
@@ -100,6 +104,7 @@ impl Broker {
                         partition.progress(cx, key, LogProgress::FREE_SPACE)
                     });
                     self.scheduling().refuse_unstored_changes(key);
+                    self.flows().refuse_unstored_changes(key);
                 }
             }
             Notice::TopicsChanged => self.topics_changed(),
@@ -224,6 +229,7 @@ impl Broker {
                 Some(BrokerTaskResult::Provisioned(loaded)) => self.provisioning().loaded(*loaded),
                 Some(BrokerTaskResult::Schedules(loaded)) => self.scheduling().loaded(*loaded),
                 Some(BrokerTaskResult::ScheduleTurn) => self.scheduling().take_turn(),
+                Some(BrokerTaskResult::Flows(result)) => self.flows().task_ended(*result),
                 Some(BrokerTaskResult::Lookup(step)) => self.results().step_ended(*step),
                 None => {}
             },
@@ -248,6 +254,7 @@ impl Broker {
                 dead_letters.advance(cx, catalogue, partitions);
             }
             Timer::Schedules => self.scheduling().timer_fired(),
+            Timer::Flows => self.flows().timer_fired(),
             Timer::Age => {
                 catalogue.age_timer(cx, partitions);
                 self.result_index.forget_removed(partitions);

@@ -95,6 +95,7 @@ impl Broker {
             }
             BrokerCommand::EnableFeatures { features } => maintenance.enable_features(cx, *features),
             BrokerCommand::ListSchedules { filter } => self.scheduling().list(op, filter),
+            BrokerCommand::ListFlows { after, state } => self.flows().list(op, after.as_deref(), *state),
             BrokerCommand::ListKafkaGroups => coordinator.list(cx, partitions, op),
             BrokerCommand::ListTransactions { only_open, with_blockers, after } => coordinator
                 .list_transactions(cx, partitions, op, *only_open, *with_blockers, after.as_deref())
@@ -157,6 +158,7 @@ impl Broker {
                 .collect(),
             pair: self.pair_status(),
             schedules: self.schedules.metrics(&self.cx),
+            flows: self.flows.metrics(&self.cx),
         };
         ListingContent::Metrics(
             MetricCollector::new(&broker),

@@ -1,5 +1,6 @@
 //! Start, new settings, clean stop and halt of the broker. Recovery is in `recovery/`.
 
+use super::flows::{self, LoadedFlows};
 use super::metrics::StartResult;
 use super::provisioning::{self, LoadResult};
 use super::schedules::{self, LoadedSchedules};
@@ -54,6 +55,7 @@ pub(super) struct Recovered {
     origin: DirectoryOrigin,
     provisioned: LoadResult,
     schedules: Option<LoadedSchedules>,
+    flows: Option<LoadedFlows>,
     agreement: Option<Agreement>,
 }
 
@@ -144,11 +146,12 @@ impl Broker {
             }
             let provisioned = provisioning::load_at_start(&io, &started).await;
             let schedules = schedules::load_at_start(&io, &started).await;
+            let flows = flows::load_at_start(&io, &started).await;
             if let Some(agreement) = &agreement {
                 let stored = store_at_start(&io, agreement).await;
                 stored.map_err(|error| halt(error, "writing the settings of the pair"))?;
             }
-            Ok(Recovered { started, recorder, origin, provisioned, schedules, agreement })
+            Ok(Recovered { started, recorder, origin, provisioned, schedules, flows, agreement })
         };
         self.tasks.spawn(cx, None, |io| async move { BrokerTaskResult::Start(Box::new(recover(io).await)) });
     }
@@ -172,7 +175,7 @@ impl Broker {
 
     pub(super) fn started(&mut self, recovery: RecoveryResult) {
         let Broker { cx, lifecycle, partitions, maintenance, replication, .. } = self;
-        let Recovered { started, recorder, origin, provisioned, schedules, agreement } = match recovery {
+        let Recovered { started, recorder, origin, provisioned, schedules, flows, agreement } = match recovery {
             Ok(recovered) => recovered,
             Err(halt) => return cx.halt_with(halt),
         };
@@ -231,6 +234,7 @@ impl Broker {
         self.sessions.update_traits(cx);
         self.provisioning().loaded(provisioned);
         self.scheduling().loaded(schedules);
+        self.flows().loaded(flows);
         self.paired().prepare_heartbeat();
         if let Some(replication) = &mut self.replication {
             let reserve_bytes = self.maintenance.reserve_bytes(&self.cx);

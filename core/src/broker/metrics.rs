@@ -3,6 +3,7 @@
 //! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from
 //! the same rows ([`SCOPES`]).
 
+use super::flows::FlowMetrics;
 use super::schedules::{DelayedSchedule, ScheduleMetrics};
 use crate::api::{GroupStatus, LEVELS, Level, QueueStatus, ScrubStatus, TopicStatus};
 use crate::config::ProcessSetup;
@@ -58,6 +59,7 @@ pub(super) struct OfBroker<'a> {
     pub(super) copies: Vec<(String, CopyStatus)>,
     pub(super) pair: Option<PairStatus>,
     pub(super) schedules: Option<ScheduleMetrics>,
+    pub(super) flows: Option<FlowMetrics>,
 }
 
 /// A kind of thing that is measured.
@@ -88,6 +90,7 @@ pub const SCOPES: &[Scope] = &[
     DIFFERENCE_SCOPE,
     SCHEDULES_SCOPE,
     SCHEDULE_SCOPE,
+    FLOWS_SCOPE,
     PRIORITY_SCOPE,
     SETUP_SCOPE,
 ];
@@ -114,6 +117,7 @@ const DIFFERENCE_SCOPE: Scope =
 const SCHEDULES_SCOPE: Scope = Scope { name: "schedules", labels: &[], metrics: || metrics_of(&SCHEDULES) };
 const SCHEDULE_SCOPE: Scope =
     Scope { name: "schedule", labels: &["topic", "schedule"], metrics: || metrics_of(&SCHEDULE) };
+const FLOWS_SCOPE: Scope = Scope { name: "flows", labels: &[], metrics: || metrics_of(&FLOWS) };
 const PRIORITY_SCOPE: Scope =
     Scope { name: "priority", labels: &["topic", "queue", "priority"], metrics: || metrics_of(&PRIORITY) };
 const SETUP_SCOPE: Scope = Scope { name: "setup", labels: &[], metrics: || metrics_of(&SETUP) };
@@ -320,6 +324,19 @@ static SCHEDULE: [MetricRow<DelayedSchedule>; 2] = [
         |of| Value::Number(Decimal::ms(of.late_ms)),
     ),
     row("skipped_runs", Gauge, "Runs that were left out since its latest job", |of| number(of.skipped)),
+];
+
+static FLOWS: [MetricRow<FlowMetrics>; 8] = [
+    row("open", Gauge, "Flows that are not closed yet, and have not failed", |of| number(of.open)),
+    row("running", Gauge, "Flows that are closed, and wait for their jobs", |of| number(of.running)),
+    row("failed", Gauge, "Flows whose follow-up will not come without a retry or a command", |of| number(of.failed)),
+    row("late", Gauge, "Flows with a follow-up that is due and can't be published", |of| number(of.late)),
+    row("unfinished_jobs", Gauge, "Jobs for which flows wait", |of| number(of.unfinished_jobs)),
+    row("oldest_age_seconds", Gauge, "The age of the oldest flow that has not ended", |of| {
+        Value::Number(Decimal::ms(of.oldest_ms))
+    }),
+    row("damaged", Gauge, "1 if the flows can't be read, so that none goes on, else 0", |of| number(of.is_unreadable)),
+    row("follow_ups_total", Counter, "Follow-ups that were published since the start", |of| number(of.follow_ups)),
 ];
 
 static PRIORITY: [MetricRow<u64>; 1] =
@@ -575,6 +592,9 @@ impl MetricCollector {
                 last_scrape_seconds: broker.cx.statistics.last_scrape_seconds,
             };
             list.add(&SETUP_SCOPE, &[], &SETUP, &setup);
+        }
+        if let Some(flows) = &broker.flows {
+            list.add(&FLOWS_SCOPE, &[], &FLOWS, flows);
         }
         if let Some(schedules) = &broker.schedules {
             list.add(&SCHEDULES_SCOPE, &[], &SCHEDULES, schedules);

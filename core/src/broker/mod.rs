@@ -14,6 +14,7 @@ mod clock;
 mod consumer_offsets;
 mod dead_letters;
 mod dispatch;
+mod flows;
 mod global;
 mod kafka;
 mod lifecycle;
@@ -60,6 +61,7 @@ use budget::MemoryPressure;
 use catalogue::Catalogue;
 use clock::ClockWatch;
 use dead_letters::DeadLetters;
+use flows::{FlowKeeping, FlowTaskResult, Flows};
 use lifecycle::{Lifecycle, NewConfig, RecoveryResult};
 use listing::Listing;
 use paired::PairOwners;
@@ -101,6 +103,7 @@ pub struct Broker {
     published: PublishedBytes,
     dead_letters: DeadLetters,
     schedules: Schedules,
+    flows: Flows,
     result_index: ResultIndex,
     result_lookups: Lookups,
     tasks: Tasks<BrokerTaskResult>,
@@ -118,6 +121,8 @@ enum BrokerTaskResult {
     Schedules(Box<Option<LoadedSchedules>>),
     /// The schedules have let others have their turns.
     ScheduleTurn,
+    /// The flows have read something.
+    Flows(Box<FlowTaskResult>),
     /// A lookup has read results.
     Lookup(Box<LookupStep>),
 }
@@ -134,6 +139,7 @@ impl Broker {
         Ok(Broker {
             coordinator: Coordinator::new(&cx),
             schedules: Schedules::new(&cx),
+            flows: Flows::new(&cx),
             result_index: ResultIndex::new(&cx.memory),
             result_lookups: Lookups::default(),
             cx,
@@ -448,6 +454,11 @@ impl Broker {
     fn scheduling(&mut self) -> Scheduling<'_> {
         let Broker { cx, schedules, partitions, commit_log, catalogue, maintenance, tasks, .. } = self;
         Scheduling { cx, schedules, partitions, commit_log, catalogue, maintenance, tasks }
+    }
+
+    fn flows(&mut self) -> FlowKeeping<'_> {
+        let Broker { cx, flows, partitions, commit_log, catalogue, maintenance, tasks, .. } = self;
+        FlowKeeping { cx, flows, partitions, commit_log, catalogue, maintenance, tasks }
     }
 
     fn results(&mut self) -> ResultKeeping<'_> {

@@ -169,7 +169,7 @@ impl Provisioning<'_> {
         check_room(cx, &registry)?;
 
         let level = if cx.awaits_copies() { Level::Replicated } else { Level::Durable };
-        let publish = Publish { topic: None, level, id: None, priority: 0, content: Content::Batch(batch) };
+        let publish = Publish { topic: None, level, id: None, priority: 0, flow: None, content: Content::Batch(batch) };
         let (id, appended) = (partition.id(), partition.append(cx, op, &publish, Publisher::Broker));
         let outcome = appended.or_else(|why| not_published(cx, partitions, id, why))?;
         if matches!(outcome, HandlerOutcome::Pending) {

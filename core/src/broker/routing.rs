@@ -4,13 +4,13 @@ use super::backpressure::Backpressure;
 use super::kafka::{KafkaCommands, not_published};
 use super::partitioned::{self};
 use super::waits::ParkedOperation;
-use super::{Broker, capacity, superseded};
+use super::{Broker, state_log, superseded};
 use crate::api::{
-    BrokerCommand, GroupCommand, JobsCommand, KafkaTopicCommand, Level, LogCommand, OperationId, PartitionCommand,
-    PartitionLabel, Publish, QueueCommand, Reply, Request, ScheduleCommand, ShareCommand, TopicCommand, TopicPartition,
-    TopicRef, Transaction, command, name_of,
+    BrokerCommand, FlowCommand, GroupCommand, JobsCommand, KafkaTopicCommand, Level, LogCommand, OperationId,
+    PartitionCommand, PartitionLabel, Publish, QueueCommand, Reply, Request, ScheduleCommand, ShareCommand,
+    TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
 };
-use crate::commit_log::{TransactionNotBegun, TransactionReply};
+use crate::commit_log::{CommitLog, TransactionReply};
 use crate::context::Context;
 use crate::context::limits::Limit;
 use crate::effect::{ConnectionId, FieldValue};
@@ -19,6 +19,7 @@ use crate::format::features::FrameFeatures;
 use crate::format::producers::is_of_text;
 use crate::format::schedule::ScheduleKey;
 use crate::format::{layout, names};
+use crate::io::PartitionId;
 use crate::log::admit::{frame_bytes, only_for_commits};
 use crate::operation::{
     BlockReason, Caller, Consumer, HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition,
@@ -130,6 +131,12 @@ impl Broker {
                     return self.results().find(op, name, result);
                 }
                 if let JobsCommand::Republish { publish } = &**command
+                    && let Some(id) = self.partitions.named(name).map(|partition| partition.id())
+                    && let Some(result) = self.flows().publish(op, id, publish)
+                {
+                    return result;
+                }
+                if let JobsCommand::Republish { publish } = &**command
                     && let Some(result) = self.scheduling().retry_run(op, name, publish)
                 {
                     return result;
@@ -148,6 +155,16 @@ impl Broker {
                     return creation;
                 }
                 self.scheduling().execute(op, &key, command)
+            }
+            Request::Flow { name, command } => {
+                if let FlowCommand::OpenFlow { definition } = command
+                    && definition.priority == 0
+                    && partitions.topic(&definition.topic).is_err_and(|error| error.is(Code::NoTopic))
+                    && let Some(creation) = self.auto_create(op, &definition.topic, Settings::NONE)
+                {
+                    return creation;
+                }
+                self.flows().execute(op, name, command)
             }
             Request::KafkaTopic { topic, command } => {
                 if matches!(command, KafkaTopicCommand::EnsureTopic)
@@ -357,8 +374,21 @@ impl Broker {
         if op.knows_partitions && partition.count() > 1 {
             cx.outbox.push(op.id, Output::Label(PartitionLabel::Index(partition.index())));
         }
-        let (id, published) = (partition.id(), partition.append(cx, op, publish, Publisher::Client));
+        let id = partition.id();
+        if publish.flow.is_some() {
+            return self.publish_in_flow(op, id, publish);
+        }
+        let published = partition.append(cx, op, publish, Publisher::Client);
         published.or_else(|why| not_published(cx, partitions, id, why))
+    }
+
+    #[inline(never)]
+    fn publish_in_flow(&mut self, op: &Operation, id: PartitionId, publish: &Publish) -> HandlerResult {
+        self.flows().publish(op, id, publish).unwrap_or_else(|| {
+            let Broker { cx, partitions, .. } = self;
+            let published = partitions.get(id).expect("it was just found").append(cx, op, publish, Publisher::Client);
+            published.or_else(|why| not_published(cx, partitions, id, why))
+        })
     }
 
     /// Refuses a publish whose client would take the reply for a promise of the pair (see [`Broker::lacks_store`]).
@@ -475,16 +505,22 @@ impl Broker {
         }
         let resolved = partitioned::resolve_parts(&mut self.cx, &mut self.partitions, op, transaction)?;
         let transaction = resolved.as_ref().unwrap_or(transaction);
-        if let Some(result) = self.results().transact(op, transaction) {
-            return result;
+        // The first attempt has used up the leases, so this comes before they are checked.
+        if let Some(outcome) = CommitLog::answer_if_repeated(&mut self.cx, &mut self.partitions, op, transaction)? {
+            return Ok(outcome);
         }
-        let Broker { cx, partitions, commit_log, .. } = self;
-        let begun = commit_log.transact(cx, partitions, op, transaction, &[], TransactionReply::Committed);
-        begun.or_else(|not_begun| match not_begun {
-            TransactionNotBegun::Refused(error) => Err(error),
-            TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
-            TransactionNotBegun::OverTotal(log, over) => capacity::free_space_for_publish(cx, partitions, &log, &over),
-        })
+        let joining = self.flows().prepare_transaction(op, transaction)?;
+        let pages = joining.as_ref().map(|joining| &joining.pages);
+        let result = self.results().transact(op, transaction, pages).unwrap_or_else(|| {
+            let Broker { cx, partitions, commit_log, .. } = self;
+            let begun =
+                commit_log.transact(cx, partitions, op, transaction, pages.as_slice(), TransactionReply::Committed);
+            begun.or_else(|not_begun| state_log::wait_or_refuse(cx, partitions, not_begun))
+        });
+        if let Some(joining) = joining {
+            self.flows().finish_transaction(joining);
+        }
+        result
     }
 
     // ---- waits ----

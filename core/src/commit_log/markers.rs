@@ -3,7 +3,7 @@
 
 use super::transaction::carried_bytes;
 use super::{CommitLog, PendingRecord, find_space};
-use crate::api::{Content, Level, Publish};
+use crate::api::Publish;
 use crate::context::Context;
 use crate::format::commit_record::FRAMES_HEAD_BYTES;
 use crate::format::frame::{LENGTH_MAX, PREFIX_BYTES};
@@ -54,8 +54,7 @@ impl CommitLog {
         let Some(own) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
             return Err(NoRecord::Wait(WakeCondition::CommitLog));
         };
-        let outcome =
-            Publish { topic: None, level: Level::Durable, id: None, priority: 0, content: Content::Batch(outcome) };
+        let outcome = Publish::of_broker(outcome);
         let outcome_bytes = frame_bytes(&outcome);
         let admission = coordinator.find_space_for_parts(BROKER, 1, outcome_bytes, 0);
         let mut room = check_space(cx, coordinator, admission);

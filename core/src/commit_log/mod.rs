@@ -11,7 +11,7 @@
 //! | `checkpoint.rs` | brings the records into the topics' files, and frees them |
 //! | `transaction.rs` | checks all parts of a transaction, and stores them as one record |
 //! | `markers.rs` | the same for the end of one of Kafka's transactions |
-//! | `runs.rs` | the same for the run of a schedule |
+//! | `noted_jobs.rs` | the same for a job with a note in a schedule or a flow |
 //! | `log/share.rs`, `recovery/redo.rs` | the side of a log, and that of a start |
 //!
 //! If the commit log is full, or the disk is, every log and group forces its own file. That is slower, and needs no space
@@ -22,7 +22,7 @@
 mod checkpoint;
 mod create;
 mod markers;
-mod runs;
+mod noted_jobs;
 mod transaction;
 
 use crate::api::Level;
@@ -45,7 +45,7 @@ use checkpoint::Checkpoints;
 use core::mem;
 use create::CommitLogCreation;
 pub(crate) use markers::{NoRecord, TransactionOutcome};
-pub(crate) use transaction::{ResultBatch, TransactionNotBegun, TransactionReply};
+pub(crate) use transaction::{BrokerBatch, TransactionNotBegun, TransactionReply};
 
 /// A round takes no further log when it has this many bytes.
 const ROUND_BYTES_MAX: u64 = 1 << 20;

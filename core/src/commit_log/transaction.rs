@@ -36,11 +36,17 @@ pub(crate) enum TransactionNotBegun {
     OverTotal(LogHandle, OverTotal),
 }
 
-/// The results that the broker adds to a transaction, for the jobs that it confirms in one queue (P31).
-pub(crate) struct ResultBatch {
+impl From<RequestError> for TransactionNotBegun {
+    fn from(error: RequestError) -> TransactionNotBegun {
+        TransactionNotBegun::Refused(error)
+    }
+}
+
+/// Messages that the broker adds to a transaction: the results of one queue's jobs (P31), or the pages of flows (P32).
+pub(crate) struct BrokerBatch {
     pub(crate) log: LogHandle,
-    /// That of the queue.
-    pub(crate) journal: LogKey,
+    /// For results: the journal of their queue.
+    pub(crate) journal: Option<LogKey>,
     pub(crate) publish: Publish,
     /// The offset of the first, once they have one.
     pub(crate) stored_at: Cell<Option<Offset>>,
@@ -71,47 +77,51 @@ struct LogDemand {
     /// The record also takes the frames before them that nothing covers.
     is_carried: bool,
     /// No client's part is for it.
-    has_only_results: bool,
+    is_only_for_broker: bool,
 }
 
 /// A transaction whose parts were checked.
 #[derive(Default)]
 struct TransactionPlan<'a> {
     parts: Vec<CheckedPart<'a>>,
-    results: &'a [ResultBatch],
+    added: &'a [&'a BrokerBatch],
     needs: OrderedMap<LogKey, LogDemand>,
     /// The most bytes of its record.
     bytes: u64,
 }
 
 impl CommitLog {
-    /// Runs a transaction whose topics exist.
-    pub(crate) fn transact(
-        &mut self,
+    /// Answers a transaction that repeats an earlier one (P16). `None`: it is new, and has to run now.
+    pub(crate) fn answer_if_repeated(
         cx: &mut Context,
         partitions: &mut Partitions,
         op: &Operation,
         transaction: &Transaction,
-        results: &[ResultBatch],
-        reply: TransactionReply,
-    ) -> Result<HandlerOutcome, TransactionNotBegun> {
+    ) -> Result<Option<HandlerOutcome>, RequestError> {
         for (index, part) in transaction.parts.iter().enumerate() {
             if let Request::Publish(publish) = part
                 && let Some(id) = publish.id.filter(|id| is_of_text(*id))
                 && let Some(target) = partitions.named(name_of(&publish.topic)).map(|partition| partition.id())
             {
                 let checked = partitions.check_text_id(cx, target, id, publish);
-                if let Some(cause) =
-                    checked.map_err(|error| TransactionNotBegun::Refused(transaction.error_of_part(index, error)))?
-                {
-                    return Err(TransactionNotBegun::Wait(cause));
+                if let Some(cause) = checked.map_err(|error| transaction.error_of_part(index, error))? {
+                    return Ok(Some(HandlerOutcome::wait([cause])));
                 }
             }
         }
-        // The first attempt has used up the leases, so this comes before they are checked.
-        if let Some(outcome) = answer_repeat(cx, partitions, op, transaction) {
-            return Ok(outcome);
-        }
+        Ok(answer_repeat(cx, partitions, op, transaction))
+    }
+
+    /// Runs a new transaction whose topics exist. In each log, what the broker has `added` comes after the parts.
+    pub(crate) fn transact(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        transaction: &Transaction,
+        added: &[&BrokerBatch],
+        reply: TransactionReply,
+    ) -> Result<HandlerOutcome, TransactionNotBegun> {
         let full = || {
             let message = "no room on the disk; nothing of the transaction was done; try again when there is room";
             TransactionNotBegun::Refused(RequestError::new(Code::DiskFull, message))
@@ -120,7 +130,7 @@ impl CommitLog {
             return Err(full());
         }
         let mut plan = TransactionPlan::check(cx, partitions, op, transaction)?;
-        plan.add_results(results);
+        plan.add(added);
         let Some(log) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
             self.prepare(cx);
             return Err(TransactionNotBegun::Wait(WakeCondition::CommitLog));
@@ -146,9 +156,6 @@ impl CommitLog {
     ) -> HandlerOutcome {
         let log = &self.log.clone().expect("it has room");
         self.set_barriers(log, plan.needs.values().map(|need| (&need.log, need.is_carried)));
-        for batch in plan.results {
-            batch.stored_at.set(Some(Offset(batch.log.put_publish(BROKER, &batch.publish))));
-        }
         let (mut results, mut acks) = (Vec::with_capacity(plan.parts.len()), Vec::new());
         for part in plan.parts {
             results.push(match part {
@@ -167,6 +174,9 @@ impl CommitLog {
                     committed
                 }
             });
+        }
+        for batch in plan.added {
+            batch.stored_at.set(Some(Offset(batch.log.put_publish(BROKER, &batch.publish))));
         }
         // The next FETCH of a named consumer starts at the committed offset, so that must be stored first.
         let blocks = !acks.is_empty() && matches!(op.caller.consumer(), Consumer::Named(_));
@@ -276,14 +286,14 @@ impl<'a> TransactionPlan<'a> {
         Ok(plan)
     }
 
-    fn add_results(&mut self, results: &'a [ResultBatch]) {
-        self.results = results;
-        for ResultBatch { log, journal, publish, .. } in results {
-            let has_only_results = self.needs.get(&log.key()).is_none_or(|need| need.has_only_results);
-            self.need(log, 0, publish.count(), frame_bytes(publish)).has_only_results = has_only_results;
+    fn add(&mut self, added: &'a [&'a BrokerBatch]) {
+        self.added = added;
+        for BrokerBatch { log, journal, publish, .. } in added {
+            let is_only_for_broker = self.needs.get(&log.key()).is_none_or(|need| need.is_only_for_broker);
+            self.need(log, 0, publish.count(), frame_bytes(publish)).is_only_for_broker = is_only_for_broker;
             for part in &mut self.parts {
                 if let CheckedPart::Confirm(confirmation) = part {
-                    confirmation.has_results |= confirmation.journal.key() == *journal;
+                    confirmation.has_results |= Some(confirmation.journal.key()) == *journal;
                 }
             }
         }
@@ -296,7 +306,7 @@ impl<'a> TransactionPlan<'a> {
             count: 0,
             bytes: 0,
             is_carried: false,
-            has_only_results: false,
+            is_only_for_broker: false,
         };
         let need = self.needs.entry(log.key()).or_insert_with(first);
         (need.count, need.bytes) = (need.count + count, need.bytes + bytes);
@@ -314,7 +324,7 @@ impl<'a> TransactionPlan<'a> {
         for (key, need) in &mut self.needs {
             cx.pump_soon(*key);
             let log = &need.log;
-            let obstacle = match need.has_only_results {
+            let obstacle = match need.is_only_for_broker {
                 true => log.find_space_for_broker(need.count, need.bytes, growth),
                 false => log.find_space_for_parts(op.id.connection, need.count, need.bytes, growth),
             };

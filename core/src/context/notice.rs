@@ -52,6 +52,8 @@ pub(crate) enum Notice {
     Confirmed(PartitionId),
     /// A work queue gives up on a message.
     DeadLetter(Box<DeadLetter>),
+    /// No flow has to store that any more, so its letter can be published.
+    NotedDeadLetter(Box<DeadLetter>),
     /// A work queue could use these features of the format.
     WantsFeatures(FrameFeatures),
     /// A reader has met damage.

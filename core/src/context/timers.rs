@@ -27,6 +27,8 @@ pub(crate) enum Timer {
     DeadLetters,
     /// Publish the runs of schedules that are due, and look at the wall clock.
     Schedules,
+    /// Store the ends of the flows' jobs, look for jobs that are gone, and publish follow-ups.
+    Flows,
     /// Free the groups that named consumers don't use any more.
     Holds(PartitionId),
     /// Have an event, after which the copies are told that the reply to a change waits for them.

@@ -408,7 +408,7 @@ impl CommitStore {
         }
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
         let level = if cx.awaits_copies() && !op.is_held_change { Level::Replicated } else { Level::Durable };
-        let publish = Publish { topic: None, level, id: None, priority: 0, content: Content::Batch(batch) };
+        let publish = Publish { topic: None, level, id: None, priority: 0, flow: None, content: Content::Batch(batch) };
         let partition = own_partition(partitions);
         let outcome = partition.append(cx, op, &publish, Publisher::Broker)?;
         if matches!(outcome, HandlerOutcome::Pending) {

@@ -2,8 +2,8 @@
 //! tail, so `plimsoll.toml` and `copies.toml` list its feature first (`maintenance/features.rs`).
 //!
 //! A directory gets a feature with its first such frame, and keeps it. To add one, give it a constant, a row in
-//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets`, `promoted-jobs`, `kafka-access` and `schedules`
-//! have no frames of their own, and are listed in the same way.
+//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets`, `promoted-jobs`, `kafka-access`, `schedules` and
+//! `flows` have no frames of their own, and are listed in the same way.
 
 use super::frame::{Frame, Kind, PREFIX_BYTES};
 use super::producers::is_of_text;
@@ -13,7 +13,7 @@ use super::queue_state::NOTES_BY_KEY;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u16);
 
-const NAMES: [(FrameFeatures, &str); 10] = [
+const NAMES: [(FrameFeatures, &str); 11] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
@@ -24,6 +24,7 @@ const NAMES: [(FrameFeatures, &str); 10] = [
     (FrameFeatures::SCHEDULES, "schedules"),
     (FrameFeatures::ID_FINGERPRINTS, "id-fingerprints"),
     (FrameFeatures::JOBS_BY_KEY, "jobs-by-key"),
+    (FrameFeatures::FLOWS, "flows"),
 ];
 
 impl FrameFeatures {
@@ -49,6 +50,8 @@ impl FrameFeatures {
     pub(crate) const ID_FINGERPRINTS: FrameFeatures = FrameFeatures(256 | FrameFeatures::ID_TEXTS.0);
     /// Journals that tell of parked or replaced jobs, or of paused keys.
     pub(crate) const JOBS_BY_KEY: FrameFeatures = FrameFeatures(512);
+    /// The log of flows. Their follow-ups keep the text of their id, so this includes that feature.
+    pub(crate) const FLOWS: FrameFeatures = FrameFeatures(1024 | FrameFeatures::ID_TEXTS.0);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {

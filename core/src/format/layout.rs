@@ -58,6 +58,10 @@ pub const KAFKA_COMMITS: &str = "__kafka_commits";
 pub const KAFKA_ACCESS: &str = ".access";
 /// The log with the schedules. No topic can have this name.
 pub const SCHEDULES: &str = ".schedules";
+/// The log with the flows. No topic can have this name.
+pub const FLOWS: &str = ".flows";
+/// The logs that no client can name or list.
+pub const HIDDEN_LOGS: [&str; 3] = [KAFKA_ACCESS, SCHEDULES, FLOWS];
 /// The name under which Kafka's clients read those offsets in Kafka's format. It has no folder.
 pub(crate) const CONSUMER_OFFSETS: &str = "__consumer_offsets";
 /// The directory with a file for each copy that does not count until the operator accepts it.
@@ -456,7 +460,7 @@ pub fn has_brokers_state(name: &str) -> bool {
 
 /// Whether it is one of those that no client can name or list.
 pub fn is_hidden(name: &str) -> bool {
-    name == KAFKA_ACCESS || name == SCHEDULES
+    HIDDEN_LOGS.contains(&name)
 }
 
 /// Whether this can be the [`folder`] of a group.

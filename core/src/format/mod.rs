@@ -15,6 +15,7 @@ pub mod copies_file;
 pub(crate) mod deleted_streams;
 pub(crate) mod features;
 pub mod fingerprint;
+pub mod flow;
 pub mod frame;
 pub(crate) mod gaps;
 pub(crate) mod group_commit;
@@ -61,6 +62,7 @@ pub mod transaction_index;
 pub(crate) mod transactional_id;
 pub(crate) mod varint;
 pub mod watermark;
+mod words;
 
 pub use history::history_for_backup;
 

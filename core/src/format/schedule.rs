@@ -6,6 +6,7 @@
 //! Two lists are headers of the message, with commas between their items.
 
 use super::message::{Batch, Head, Message, Nulls};
+use super::words::{attributes, number, word};
 use super::{names, percent};
 use alloc::format;
 use alloc::rc::Rc;
@@ -115,15 +116,7 @@ impl ScheduleDefinition {
 
     /// The same for the key and the headers.
     pub(crate) fn write_attributes(&self, out: &mut Vec<u8>) {
-        if let Some(key) = &self.key {
-            word(out, "key", key);
-        }
-        for (name, value) in &self.headers {
-            out.extend_from_slice(b" h.");
-            percent::encode(out, name);
-            out.push(b'=');
-            percent::encode(out, value);
-        }
+        attributes(out, self.key.as_deref(), &self.headers);
     }
 }
 
@@ -209,17 +202,6 @@ impl Schedule {
         }
         Some(Schedule { definition: Rc::new(definition), ..schedule })
     }
-}
-
-fn word(out: &mut Vec<u8>, name: &str, value: &[u8]) {
-    out.push(b' ');
-    out.extend_from_slice(name.as_bytes());
-    out.push(b'=');
-    percent::encode(out, value);
-}
-
-fn number(out: &mut Vec<u8>, name: &str, value: impl itoa::Integer) {
-    word(out, name, itoa::Buffer::new().format(value).as_bytes());
 }
 
 #[cfg(test)]

@@ -239,7 +239,7 @@ impl GroupCommitState {
         let fits = self.queue.back().is_some_and(|batch| {
             batch.end - batch.first + u64::from(count) <= messages
                 && batch.bytes.len() as u64 + size <= bytes
-                && self.coverage.barriers.back().is_none_or(|barrier| barrier.position <= batch.position)
+                && self.may_extend(batch)
         });
         if !fits {
             let capacity = size.max(512).max(self.expected_bytes) as usize;
@@ -252,6 +252,25 @@ impl GroupCommitState {
         }
         self.planned_position = position + size;
         self.queue.back_mut().expect("just pushed or fitting")
+    }
+
+    /// Whether no barrier stands between the last batch and the next frame, or the batch is barred anyway. In that case
+    /// it is split if only some barriers are lifted. So the transactions of one round share a write.
+    #[inline(always)]
+    fn may_extend(&self, last: &WriteBatch) -> bool {
+        let Some(barrier) = self.coverage.barriers.back() else { return true };
+        barrier.position <= last.position || (last.first < last.end && self.coverage.bars(last.position))
+    }
+
+    /// Makes a batch begin at the first barrier.
+    pub(super) fn split_at_barrier(&mut self) {
+        let Some(&Boundary { position, offset }) = self.coverage.barriers.front() else { return };
+        let Some(index) = self.queue.partition_point(|batch| batch.position < position).checked_sub(1) else { return };
+        let batch = &mut self.queue[index];
+        if let Some(kept) = Some((position - batch.position) as usize).filter(|kept| *kept < batch.bytes.len()) {
+            let (bytes, end) = (batch.bytes.split_off(kept), core::mem::replace(&mut batch.end, offset));
+            self.queue.insert(index + 1, WriteBatch { bytes, position, first: offset, end });
+        }
     }
 
     /// Writes were emitted for everything below this offset.

@@ -7,8 +7,8 @@ use crate::format::layout;
 use crate::log::dedup::Window;
 use crate::settings::{Policy, Setting, Settings};
 
-/// With a total capacity, the room of a deleted schedule is freed after about this time.
-const SCHEDULES_LAG_MS: u64 = 30_000;
+/// With a total capacity, the room of a deleted schedule or flow is freed after about this time.
+const DELETED_STATE_LAG_MS: u64 = 30_000;
 
 /// For a topic they come from its settings, for a journal from the configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -67,15 +67,15 @@ impl Rules {
     pub(crate) fn of_named(name: &str, policy: &Policy, own: &Settings, config: &Config) -> Rules {
         match name {
             layout::COMMIT_LOG => Rules::of_commit_log(config),
-            layout::KAFKA_COMMITS | layout::KAFKA_ACCESS | layout::SCHEDULES => {
+            _ if layout::has_brokers_state(name) => {
                 // Commits may exceed the total capacity as a journal may, and only closed segments are compacted.
                 let segment_bytes = config.segment_bytes.min(config.journal_bytes);
                 let mut rules = Rules { segment_bytes, message_bytes_max: 0, ..Rules::of_topic(policy, own, config) };
                 if config.total_capacity_bytes > 0 {
                     // Replaced messages must not fill a small capacity, because no client can remove them.
                     rules.segment_bytes = segment_bytes.min((config.total_capacity_bytes / 16).max(4 << 10));
-                    if name == layout::SCHEDULES {
-                        rules.compact_max_lag_ms = Some(SCHEDULES_LAG_MS);
+                    if name == layout::SCHEDULES || name == layout::FLOWS {
+                        rules.compact_max_lag_ms = Some(DELETED_STATE_LAG_MS);
                     }
                 }
                 rules

@@ -192,6 +192,7 @@ impl Log {
         let barriers = &mut self.commit.coverage.barriers;
         let lifted = barriers.partition_point(|barrier| barrier.offset < end);
         barriers.drain(..lifted);
+        self.commit.split_at_barrier();
         lifted > 0
     }
 

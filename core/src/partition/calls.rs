@@ -2,8 +2,8 @@
 
 use super::Partition;
 use crate::api::{
-    Content, FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch, ProducerView, Publish,
-    Reply, Slice, SliceLimits, Watch,
+    FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch, ProducerView, Publish, Reply,
+    Slice, SliceLimits, Watch,
 };
 use crate::budget::meter;
 use crate::context::Context;
@@ -63,8 +63,7 @@ impl Partition {
         batch: Batch,
         mark: &mut Option<LastBatchId>,
     ) -> Result<bool, RequestError> {
-        let publish =
-            Publish { topic: None, level: Level::Durable, id: None, priority: 0, content: Content::Batch(batch) };
+        let publish = Publish::of_broker(batch);
         let log = self.log();
         let admission = log.admit(Sender::Patient(BROKER), mark, &publish);
         cx.pump_soon(log.key());

@@ -147,8 +147,7 @@ impl Partitions {
     pub(crate) fn len(&self) -> usize {
         self.by_id.len()
             - usize::from(self.commit_log.is_some())
-            - usize::from(self.named(layout::KAFKA_ACCESS).is_some())
-            - usize::from(self.named(layout::SCHEDULES).is_some())
+            - layout::HIDDEN_LOGS.iter().filter(|name| self.named(name).is_some()).count()
     }
 
     pub(crate) fn commit_log(&self) -> Option<&Partition> {

@@ -90,7 +90,7 @@ impl Rig {
     fn publish(&mut self, level: Level) {
         let content = Content::Message { attributes: Attributes::default(), value: Body::One(Bytes::from("x")) };
         let op = self.operation(&caller(9));
-        let publish = Publish { topic: None, level, id: None, priority: 0, content };
+        let publish = Publish { topic: None, level, id: None, priority: 0, flow: None, content };
         let outcome = self.partition.append(&mut self.cx, &op, &publish, Publisher::Client);
         assert!(matches!(outcome, Ok(HandlerOutcome::Pending)));
     }

@@ -12,14 +12,16 @@
 use super::redrive::{self, CheckLimits, RedriveResult};
 use super::script::{Client, Script, ScriptOrder};
 use crate::api::{
-    Attributes, Body, Content, Item, Level, LogContents, Messages, PartitionList, PartitionName, PendingStatus,
-    Publish, QueueContents, ReadFrom, Reply, Request, SeekTo, TopicRef, WaitingKind, command, name_of,
+    Attributes, Body, Content, FlowEntry, Item, Level, LogContents, Messages, PartitionList, PartitionName,
+    PendingStatus, Publish, QueueContents, ReadFrom, Reply, Request, SeekTo, TopicRef, WaitingKind, command, name_of,
 };
 use crate::error::{Code, RequestError};
+use crate::format::flow::{JobKey, NAME_HEADER};
 use crate::format::message::Message;
 use crate::format::{job, layout, names};
 use crate::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -388,7 +390,8 @@ impl FailedJobsRequest {
             return None;
         }
         let id = redrive::publish_id(offset, letter, is_from_queue);
-        Some(Retry { letter: offset, attempts: redrive::attempts(&self.topic, letter, id, check_limits), job: None })
+        let attempts = redrive::attempts(&self.topic, letter, id, flow_of_retry(letter), check_limits);
+        Some(Retry { letter: offset, attempts, job: None })
     }
 
     /// The message as it was published, for this queue alone.
@@ -398,10 +401,24 @@ impl FailedJobsRequest {
         attributes.headers.push((job::QUEUE.into(), queue.into()));
         let value = Body::from(Bytes::copy_from_slice(letter.value));
         let content = Content::with_id_text(attributes, &nulls, value, letter.producer, letter.id_text());
-        let publish =
-            Publish { topic: self.topic.clone(), level: Level::Accepted, id: letter.producer, priority: 0, content };
+        let flow = flow_of_retry(letter);
+        let publish = Publish {
+            topic: self.topic.clone(),
+            level: Level::Accepted,
+            id: letter.producer,
+            priority: 0,
+            flow,
+            content,
+        };
         command::Republish { topic: self.topic.clone(), publish }.into()
     }
+}
+
+/// How the retry of a letter takes the place of its job in a flow.
+fn flow_of_retry(letter: &Message<'_>) -> Option<Rc<FlowEntry>> {
+    let (_, name) = letter.headers().find(|(header, _)| *header == NAME_HEADER.as_bytes())?;
+    let retried = Some(JobKey { queue_id: letter.producer?.0, offset: job_offset(letter)? });
+    Some(Rc::new(FlowEntry { name: names::escape(str::from_utf8(name).ok()?).into(), retried }))
 }
 
 /// The first offsets from `from` on that were not dealt with.

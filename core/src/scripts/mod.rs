@@ -3,6 +3,7 @@
 //! Architecture invariant: a script is a client of the broker. It uses only `api/`, and knows no protocol's bytes.
 
 pub(crate) mod failed;
+pub(crate) mod flows;
 pub(crate) mod job_ids;
 mod job_results;
 pub(crate) mod job_search;

@@ -3,7 +3,7 @@
 //! In earlier releases a client built this message. Its id must stay the same, so that a redrive which such a client
 //! has left unfinished stores nothing twice (P16).
 
-use crate::api::{Attributes, Body, Content, Level, Publish, Request, TopicRef};
+use crate::api::{Attributes, Body, Content, FlowEntry, Level, Publish, Request, TopicRef};
 use crate::error::{Code, RequestError};
 use crate::format::job;
 use crate::format::message::Message;
@@ -37,6 +37,7 @@ pub(crate) fn attempts(
     topic: &TopicRef,
     letter: &Message<'_>,
     id: (u64, u32),
+    flow: Option<Rc<FlowEntry>>,
     check_limits: &CheckLimits,
 ) -> Vec<Result<Request, RequestError>> {
     let value = Bytes::copy_from_slice(letter.value);
@@ -50,6 +51,7 @@ pub(crate) fn attempts(
             level: Level::Accepted,
             id: Some(id),
             priority: 0,
+            flow: flow.clone(),
             content,
         }))
     };

@@ -218,6 +218,11 @@ pub(crate) fn audit_schedule(
     report_change(cx, caller, action, &key.topic, details);
 }
 
+/// Tells the operator who has kept a flow from its usual end.
+pub(crate) fn audit_flow(cx: &Context, caller: &Caller, action: &str, name: &str, topic: &str) {
+    report_change(cx, caller, action, topic, Vec::from([("flow", text(&names::unescape(name)))]));
+}
+
 fn report_change(cx: &Context, caller: &Caller, verb: &str, topic: &str, details: Vec<(&'static str, FieldValue)>) {
     let mut fields = Vec::from([("action", text(verb)), ("topic", text(topic))]);
     fields.extend(details);

@@ -29,7 +29,8 @@ mod turns;
 mod unserved;
 
 pub(crate) use audit::{
-    audit_configs, audit_kafka_group, audit_provisioning, audit_request, audit_schedule, audit_transaction_abort,
+    audit_configs, audit_flow, audit_kafka_group, audit_provisioning, audit_request, audit_schedule,
+    audit_transaction_abort,
 };
 pub use inheritance::InheritedClients;
 

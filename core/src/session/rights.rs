@@ -3,8 +3,8 @@
 use crate::access::{Right, Rights};
 use crate::acl::{AclOperation, CLUSTER, ProvisionedUser, RequiredAcls, RequiredOperations, Resource};
 use crate::api::{
-    BrokerCommand, ConfigCommand, KafkaGroupCommand, KafkaTopicCommand, PartitionCommand, RecordChange, Request,
-    ScheduleCommand, SessionCommand, TopicCommand, TopicRef, TransactionCommand, name_of,
+    BrokerCommand, ConfigCommand, FlowCommand, KafkaGroupCommand, KafkaTopicCommand, PartitionCommand, RecordChange,
+    Request, ScheduleCommand, SessionCommand, TopicCommand, TopicRef, TransactionCommand, name_of,
 };
 use crate::format::{group_commit, names};
 use crate::operation::Operation;
@@ -156,6 +156,11 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'
             for_log(command.right(), topic)?;
             for_log(matches!(command, ScheduleCommand::SetSchedule { .. }).then_some(Right::Publish), topic)
         }
+        Request::Flow { command: command @ FlowCommand::OpenFlow { definition }, .. } => {
+            for_topic(grants, command.right(), &definition.topic)
+        }
+        // Only the broker knows the topic of that flow.
+        Request::Flow { .. } => Ok(()),
         // Without `--auto-create on`, routing checks the right to manage before it creates the topic.
         Request::KafkaTopic { topic, command: KafkaTopicCommand::EnsureTopic }
             if grants.for_topic(Right::Publish, topic, topic).is_ok() =>

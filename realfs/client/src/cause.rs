@@ -10,7 +10,7 @@ pub enum Cause {
     SignInRequired,
     /// The broker has no such verb, so it is older than the client.
     UnknownVerb,
-    /// The topic or work queue to create exists, with other settings.
+    /// The topic, work queue or flow to create exists, with other settings.
     OtherSettings,
     /// A message can't be given back for so long.
     DelayTooLong,
@@ -28,6 +28,10 @@ pub enum Cause {
     NotConfigured,
     /// A job has become a dead letter, because the result of its confirmation is too large.
     ResultTooLarge,
+    /// There is no flow of this name.
+    NoFlow,
+    /// The flow is done or cancelled.
+    FlowEnded,
 }
 
 impl Cause {
@@ -45,6 +49,8 @@ impl Cause {
         Cause::NoSchedule,
         Cause::NotConfigured,
         Cause::ResultTooLarge,
+        Cause::NoFlow,
+        Cause::FlowEnded,
     ];
 
     /// The word in the reply.
@@ -62,6 +68,8 @@ impl Cause {
             Cause::NoSchedule => "no-schedule",
             Cause::NotConfigured => "not-configured",
             Cause::ResultTooLarge => "result-too-large",
+            Cause::NoFlow => "no-flow",
+            Cause::FlowEnded => "flow-ended",
         }
     }
 }

@@ -163,6 +163,7 @@ mod consume;
 mod error;
 mod failover;
 mod features;
+mod flows;
 mod history;
 mod in_flight;
 mod job_ids;
@@ -212,6 +213,7 @@ pub use error::{BrokerError, Code, Error};
 pub use failover::addresses;
 #[doc(hidden)]
 pub use features::Features;
+pub use flows::{Flow, FlowJob, FlowJobs, FlowState, FollowUp};
 #[doc(hidden)]
 pub use job_ids::current_positions;
 #[doc(hidden)]

@@ -182,9 +182,9 @@ impl Publisher {
     /// [`Error::is_indeterminate`] if its reply was lost. Then call [`Publisher::finish`], which reports on all messages.
     pub fn push(&mut self, message: &Publication<'_>) -> Result<(), Error> {
         if let Some(batch) = &self.batch {
-            if message.has_attributes() || message.id.is_some() || message.priority > 0 {
+            if message.has_attributes() || message.id.is_some() || message.priority > 0 || message.flow.is_some() {
                 return Err(Error::Request(
-                    "the messages of a batch have no key, headers, time, priority or id of their own".into(),
+                    "the messages of a batch have no key, headers, time, priority, flow or id of their own".into(),
                 ));
             }
             if batch.count > 0 && batch.body.len() + 4 + message.value.len() > batch.bytes_max {
@@ -229,7 +229,7 @@ impl Publisher {
         let id = self.next_id()?;
         let batch = self.batch.as_mut().expect("it has messages");
         let head =
-            BatchHead { id: id.map(Id::Numbers), count: batch.count, priority: self.priority, has_attributes: false };
+            BatchHead { id: id.map(Id::Numbers), count: batch.count, priority: self.priority, flow: None, has_attributes: false };
         append_batch(&mut bytes, &self.topic, self.level, head, &batch.body)?;
         let count = u64::from(std::mem::take(&mut batch.count));
         batch.body.clear();

@@ -6,7 +6,7 @@ use crate::level::Level;
 use crate::position::Position;
 use crate::session::Session;
 use crate::transport::Transport;
-use crate::wire::{Fields, Receipt, Word, parse_receipt, percent, words};
+use crate::wire::{Fields, Receipt, Word, header_word, parse_receipt, percent, words};
 
 /// What [`Client::set_schedule`](crate::Client::set_schedule) is given: a job, and when to publish it.
 #[derive(Clone, Copy, Debug)]
@@ -211,12 +211,6 @@ impl<T: Transport> Session<T> {
             .map(|(topic, name)| [Word::Bytes("afterTopic", topic.as_bytes()), Word::Bytes("after", name.as_bytes())]);
         self.list("SCHEDULES", topic, words.as_ref().map_or(&[], |words| words), "SCHEDULE ", schedule).await
     }
-}
-
-fn header_word(name: &[u8]) -> String {
-    let mut word = b"h.".to_vec();
-    percent::encode(&mut word, name);
-    String::from_utf8_lossy(&word).into_owned()
 }
 
 fn schedule(rest: &[u8]) -> Option<Schedule> {

@@ -19,5 +19,5 @@ pub(crate) use reply::{
     words,
 };
 pub use reply::{Receipt, expect_reply, parse_number, publish_reply};
-pub(crate) use request::{BatchHead, append_batch, append_to_batch};
+pub(crate) use request::{BatchHead, append_batch, append_to_batch, header_word};
 pub use request::{Due, Id, Publication, Word, encode_batch, encode_publish, encode_request};

@@ -16,6 +16,7 @@ mod exec_environment;
 mod export;
 mod failure;
 mod find;
+mod flow;
 mod first_use;
 mod generate;
 mod groups;
@@ -95,6 +96,7 @@ enum Command {
     Groups(groups::Args),
     Queue(queue::Args),
     Job(job::Args),
+    Flow(flow::Args),
     Schedule(schedule::Args),
     Seek(seek::Args),
     Transactions(transactions::Args),
@@ -124,7 +126,7 @@ enum Command {
 
 /// The commands as people look for them. What a command does is said in its own file.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "job", "schedule", "topic"]),
+    ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "job", "flow", "schedule", "topic"]),
     ("Run a broker", &["serve", "config", "user", "backup", "restore", "switch-over", "pair"]),
     ("Look", &["status", "top", "transactions", "find", "export", "import"]),
     ("When something is wrong", &["doctor", "scrub", "verify", "repair", "copy", "set-aside", "dump"]),
@@ -194,6 +196,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
         Command::Groups(args) => groups::run(args),
         Command::Queue(args) => queue::run(args),
         Command::Job(args) => job::run(args),
+        Command::Flow(args) => flow::run(args),
         Command::Schedule(args) => schedule::run(args),
         Command::Seek(args) => seek::run(args),
         Command::Transactions(args) => transactions::run(args),

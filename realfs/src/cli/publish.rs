@@ -93,6 +93,9 @@ pub(crate) struct Args {
     /// The priority of every message, if the topic has priorities. Work queues deliver the highest first
     #[arg(long, value_name = "N", default_value_t = 0)]
     priority: u32,
+    /// Add every message to this flow, whose follow-up then waits for it. See plimsoll flow
+    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    flow: Option<String>,
     /// An id for one message, such as order-17. If the topic remembers it, the same key and value are a duplicate and
     /// are not stored, and others are refused. It remembers the last 100,000 for a day (dedup-texts, dedup-age), and
     /// those of unfinished jobs
@@ -356,7 +359,8 @@ impl Lines {
 impl Args {
     /// What all messages have in common.
     fn template(&self) -> Publication<'_> {
-        Publication { key: self.key.as_deref().map(str::as_bytes), headers: &self.headers, ..Publication::new(b"") }
+        let (key, flow) = (self.key.as_deref().map(str::as_bytes), self.flow.as_deref());
+        Publication { key, headers: &self.headers, flow, ..Publication::new(b"") }
     }
 
     /// A retry repeats all requests in flight, so the broker must remember all their ids.

@@ -60,6 +60,7 @@ mod prometheus;
 mod queue;
 mod receive;
 mod routes;
+mod flows;
 mod schedules;
 mod search;
 mod server;

@@ -7,7 +7,7 @@ use super::measures::{Detail, Measurement};
 use super::page_call::PageCall;
 use super::{
     Gateway, api, body, browse, failed, jobs, kafka_groups, kafka_transactions, messages, operations, prometheus,
-    queue, schedules, status, topics,
+    flows, queue, schedules, status, topics,
 };
 use axum::extract::State;
 use axum::routing::{MethodFilter, MethodRouter, any};
@@ -29,6 +29,7 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/charts.js", include_str!("page/charts.js")),
     ("/dom.js", include_str!("page/dom.js")),
     ("/failed.js", include_str!("page/failed.js")),
+    ("/flows.js", include_str!("page/flows.js")),
     ("/format.js", include_str!("page/format.js")),
     ("/group.js", include_str!("page/group.js")),
     ("/group-actions.js", include_str!("page/group-actions.js")),
@@ -101,6 +102,10 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/create-topic", api_changes(topics::create))
         .route("/api/alter-topic", api_changes(topics::alter))
         .route("/api/delete-topic", api_changes(topics::delete))
+        .route("/api/flows", api_answers(flows::list))
+        .route("/api/close-flow", api_changes(flows::close))
+        .route("/api/cancel-flow", api_changes(flows::cancel))
+        .route("/api/delete-flow", api_changes(flows::delete))
         .route("/api/schedules", api_answers(schedules::list))
         .route("/api/set-schedule", api_changes(schedules::set))
         .route("/api/pause-schedule", api_changes(|call| schedules::pause(call, true)))

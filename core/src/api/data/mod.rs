@@ -1,6 +1,7 @@
 //! The types of the arguments in `request/`, and of the results in `reply.rs`.
 
 pub(super) mod arguments;
+pub(super) mod flows;
 pub(super) mod jobs;
 pub(super) mod kafka_groups;
 pub(super) mod kafka_topics;

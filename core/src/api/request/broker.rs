@@ -6,8 +6,8 @@ use super::table::commands;
 use crate::access::Right::{self, Manage, Observe};
 use crate::acl::{AccessChange, AclOperation, Resource, UserRegistry};
 use crate::api::{
-    Awaited, BrokerConfig, Cluster, GroupView, Level, Messages, ReadFrom, Reply, ScheduleFilter, TopicRef, TopicStatus,
-    TransactionPage, Watcher,
+    Awaited, BrokerConfig, Cluster, FlowState, GroupView, Level, Messages, ReadFrom, Reply, ScheduleFilter, TopicRef,
+    TopicStatus, TransactionPage, Watcher,
 };
 use crate::format::features::FrameFeatures;
 use alloc::boxed::Box;
@@ -104,6 +104,9 @@ commands! {
 
     /// Lists schedules, in pages and sorted by topic and name. A topic that it names needs the right to observe.
     ListSchedules { filter: Box<ScheduleFilter> } verb "SCHEDULES", needs None;
+
+    /// Lists the flows that the client may observe, in pages and sorted by their escaped names.
+    ListFlows { after: Option<Rc<str>>, state: Option<FlowState> } verb "FLOWS", needs None;
 
     /// Lists Kafka's groups, without their members.
     ListKafkaGroups verb "GROUP", needs None, returns Vec<GroupView> { Reply::KafkaGroups(groups) => groups };

@@ -4,6 +4,7 @@
 //! subject; `table.rs` explains the rows.
 
 mod broker;
+mod flow;
 mod group;
 mod kafka_group;
 mod kafka_topic;
@@ -16,6 +17,7 @@ mod topic;
 mod transaction;
 
 pub(crate) use broker::BrokerCommand;
+pub(crate) use flow::FlowCommand;
 pub(crate) use group::GroupCommand;
 pub(crate) use kafka_group::{KafkaGroupCommand, ShareCommand};
 pub(crate) use kafka_topic::{ConfigCommand, KafkaTopicCommand, PartitionCommand};
@@ -29,8 +31,8 @@ pub(crate) use transaction::Transaction;
 /// A struct for each row of the tables.
 pub(crate) mod command {
     pub(crate) use super::{
-        broker::*, group::*, kafka_group::*, kafka_topic::*, kafka_transaction::*, queue::*, schedule::*, session::*,
-        topic::*,
+        broker::*, flow::*, group::*, kafka_group::*, kafka_topic::*, kafka_transaction::*, queue::*, schedule::*,
+        session::*, topic::*,
     };
 }
 
@@ -66,6 +68,8 @@ pub(crate) enum Request {
     Jobs { topic: TopicRef, command: Rc<JobsCommand> },
     /// For the schedule with this escaped name.
     Schedule { topic: TopicRef, name: String, command: ScheduleCommand },
+    /// For the flow with this escaped name.
+    Flow { name: String, command: FlowCommand },
     /// For a topic as Kafka's clients see it. The name is escaped.
     KafkaTopic { topic: Arc<str>, command: KafkaTopicCommand },
     /// For Kafka's configs of a topic. The name is escaped.
@@ -141,6 +145,7 @@ impl Request {
             Request::Queue { command, .. } => command.verb(),
             Request::Jobs { command, .. } => command.verb(),
             Request::Schedule { command, .. } => command.verb(),
+            Request::Flow { command, .. } => command.verb(),
             Request::KafkaTopic { command, .. } => command.verb(),
             Request::Config { command, .. } => command.verb(),
             Request::Partition { command, .. } => command.verb(),
@@ -163,6 +168,7 @@ impl Request {
             Request::Queue { command, .. } => command.is_change(),
             Request::Jobs { command, .. } => command.is_change(),
             Request::Schedule { command, .. } => command.is_change(),
+            Request::Flow { command, .. } => command.is_change(),
             Request::KafkaTopic { command, .. } => command.is_change(),
             Request::Config { command, .. } => command.is_change(),
             Request::Partition { command, .. } => command.is_change(),
@@ -299,6 +305,7 @@ impl Request {
             Request::Schedule { command: ScheduleCommand::SetSchedule { definition }, .. } => {
                 definition.message_bytes() as u64
             }
+            Request::Flow { command: FlowCommand::OpenFlow { definition }, .. } => definition.message_bytes() as u64,
             Request::Transaction(transaction) => {
                 let mut bytes = buffer_bytes + size_of_val(&transaction.parts[..]) as u64;
                 for part in &transaction.parts {

@@ -19,8 +19,8 @@ pub(super) use lookup::{LookupStep, Lookups};
 
 use super::catalogue::Catalogue;
 use super::{BrokerTaskResult, capacity};
-use crate::api::{Content, Level, Publish, QueueCommand, Request, Transaction, name_of};
-use crate::commit_log::{CommitLog, ResultBatch, TransactionNotBegun, TransactionReply};
+use crate::api::{Level, Publish, QueueCommand, Request, Transaction, name_of};
+use crate::commit_log::{BrokerBatch, CommitLog, TransactionNotBegun, TransactionReply};
 use crate::context::Context;
 use crate::context::tasks::Tasks;
 use crate::error::{Code, ErrorKind};
@@ -54,7 +54,7 @@ pub(super) struct ResultKeeping<'a> {
 /// The results that some confirmations store.
 #[derive(Default)]
 struct Prepared {
-    batches: Vec<ResultBatch>,
+    batches: Vec<BrokerBatch>,
     /// What each batch has.
     results: Vec<Vec<JobResult>>,
 }
@@ -72,11 +72,17 @@ impl ResultKeeping<'_> {
             *offsets = results.iter().map(|result| result.offset).collect();
         }
         let transaction = Transaction { level: Level::Durable, parts: [part].into() };
-        self.commit(op, &transaction, &prepared, TransactionReply::Confirmed(level))
+        self.commit(op, &transaction, &prepared, None, TransactionReply::Confirmed(level))
     }
 
     /// Runs a transaction together with the results of its confirmations. `None`: it has to run without any.
-    pub(super) fn transact(&mut self, op: &Operation, transaction: &Transaction) -> Option<HandlerResult> {
+    /// `pages`: what it adds to flows.
+    pub(super) fn transact(
+        &mut self,
+        op: &Operation,
+        transaction: &Transaction,
+        pages: Option<&BrokerBatch>,
+    ) -> Option<HandlerResult> {
         let mut prepared = Prepared::default();
         for (index, part) in transaction.parts.iter().enumerate() {
             if let Some(instead) = self.prepare(op, part, &mut prepared) {
@@ -86,7 +92,7 @@ impl ResultKeeping<'_> {
         if prepared.batches.is_empty() {
             return None;
         }
-        self.commit(op, transaction, &prepared, TransactionReply::Committed)
+        self.commit(op, transaction, &prepared, pages, TransactionReply::Committed)
     }
 
     /// Adds the results of a request, if it is a confirmation that has any. Returns what has to happen instead.
@@ -130,10 +136,12 @@ impl ResultKeeping<'_> {
         op: &Operation,
         transaction: &Transaction,
         prepared: &Prepared,
+        pages: Option<&BrokerBatch>,
         reply: TransactionReply,
     ) -> Option<HandlerResult> {
         let ResultKeeping { cx, partitions, commit_log, .. } = self;
-        match commit_log.transact(cx, partitions, op, transaction, &prepared.batches, reply) {
+        let added = Vec::from_iter(prepared.batches.iter().chain(pages));
+        match commit_log.transact(cx, partitions, op, transaction, &added, reply) {
             Ok(outcome) => {
                 self.add_to_index(prepared);
                 Some(Ok(outcome))
@@ -149,8 +157,7 @@ impl ResultKeeping<'_> {
     fn add_to_index(&mut self, prepared: &Prepared) {
         let block_offsets = self.cx.io.scaled(BLOCK_OFFSETS);
         for (batch, results) in prepared.batches.iter().zip(&prepared.results) {
-            // A duplicate stores nothing.
-            let Some(first) = batch.stored_at.get() else { continue };
+            let first = batch.stored_at.get().expect("the transaction has begun");
             for (offset, result) in (first.0..).zip(results) {
                 for name in result.names() {
                     self.index.add(batch.log.key(), name.hash(), Offset(offset), block_offsets);
@@ -161,13 +168,13 @@ impl ResultKeeping<'_> {
     }
 }
 
-fn batch_of(log: LogHandle, journal: LogKey, results: &[JobResult]) -> ResultBatch {
+fn batch_of(log: LogHandle, journal: LogKey, results: &[JobResult]) -> BrokerBatch {
     let mut batch = Batch::default();
     for result in results {
         result.push_to(&mut batch);
     }
-    let publish = Publish { topic: None, level: Level::Durable, id: None, priority: 0, content: Content::Batch(batch) };
-    ResultBatch { log, journal, publish, stored_at: Cell::new(None) }
+    let publish = Publish::of_broker(batch);
+    BrokerBatch { log, journal: Some(journal), publish, stored_at: Cell::new(None) }
 }
 
 /// Whatever the broker's defaults are, only their age removes results.

@@ -3,12 +3,12 @@
 use super::overlap::blocking_job;
 use super::runs::{SCHEDULE_WORK, job_of};
 use super::table::{AT_ONCE, memory_of};
-use super::{Scheduling, has_lost_topic, schedule_message};
-use crate::api::{Level, PartitionLabel, Reply, ScheduleCommand, ScheduleView};
+use super::{Scheduling, has_lost_topic};
+use crate::api::{Level, PartitionLabel, Publish, Reply, ScheduleCommand, ScheduleView};
+use crate::broker::state_log;
 use crate::budget::meter;
 use crate::budget::reserve::StateGrowth;
 use crate::commit_log::TransactionNotBegun;
-use crate::context::notice::Notice;
 use crate::error::{Code, ErrorKind, RequestError};
 use crate::format::layout::SCHEDULES;
 use crate::format::schedule::{Schedule, ScheduleDefinition, ScheduleKey};
@@ -33,12 +33,6 @@ const MESSAGE_BYTES_MAX: usize = 64 << 10;
 const NOT_STORED: &str = "a change of the schedules has taken effect, but the disk has no room for it, so a restart \
                           would undo it; make room, and repeat the request";
 
-impl From<RequestError> for TransactionNotBegun {
-    fn from(error: RequestError) -> TransactionNotBegun {
-        TransactionNotBegun::Refused(error)
-    }
-}
-
 impl Scheduling<'_> {
     pub(in crate::broker) fn execute(
         &mut self,
@@ -61,19 +55,14 @@ impl Scheduling<'_> {
             (ScheduleCommand::DeleteSchedule, Some(_)) => self.delete(op, key),
         };
         self.set_timer();
-        result.or_else(|not_begun| self.wait_or_refuse(not_begun))
+        result.or_else(|not_begun| state_log::wait_or_refuse(self.cx, self.partitions, not_begun))
     }
 
-    /// Called when a step of this log has found the disk full. Without reserved space a change learns that only from
-    /// its write, and nobody knows when there is room again. So its client is told, and does not wait (P22).
+    /// See [`state_log::refuse_unstored_changes`].
     pub(in crate::broker) fn refuse_unstored_changes(&mut self, key: LogKey) {
-        let log = self.partitions.named(SCHEDULES).map(|partition| partition.log()).filter(|log| log.key() == key);
-        let Some(waiting) = log.and_then(LogHandle::take_waiters_without_space) else { return };
-        let error = RequestError::new(Code::DiskFull, NOT_STORED);
-        for operation in waiting {
-            self.cx.outbox.refuse(operation, error.clone());
+        if let Some(log) = self.partitions.log(key).filter(|log| log.name() == SCHEDULES) {
+            state_log::refuse_unstored_changes(self.cx, log, NOT_STORED);
         }
-        self.cx.notify(Notice::RefuseWaiters(WakeCondition::Durable(key.partition), error));
     }
 
     /// A client that repeats a deletion takes this error for success, so it waits until that is durable.
@@ -181,7 +170,7 @@ impl Scheduling<'_> {
             return Ok(());
         }
         let log = self.log()?;
-        match log.over_total_by(log.growth(frame_bytes(&schedule_message(key, Some(schedule))))) {
+        match log.over_total_by(log.growth(frame_bytes(&Publish::of_broker(key.message(Some(schedule)))))) {
             Some(over) => Err(TransactionNotBegun::OverTotal(log, over)),
             None => Ok(()),
         }
@@ -259,10 +248,8 @@ impl Scheduling<'_> {
     /// A request that changes nothing waits too: it may repeat one that is not durable yet.
     fn answer_when_durable(&mut self, op: &Operation, view: ScheduleView) -> HandlerOutcome {
         let reply = Reply::Schedules([view].into());
-        let Some(log) = self.log_with_unforced_changes() else { return HandlerOutcome::Done(reply) };
-        log.wait(Level::Durable, self.schedules.changed_until - 1, op.id, PendingReply::Held);
-        self.cx.outbox.push(op.id, Output::Held(reply));
-        HandlerOutcome::Pending
+        let Some(log) = self.log_with_unforced_changes().cloned() else { return HandlerOutcome::Done(reply) };
+        state_log::hold_reply(self.cx, &log, self.schedules.changed_until, op, reply)
     }
 }
 

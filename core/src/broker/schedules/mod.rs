@@ -34,8 +34,7 @@ pub(super) use lists::{DelayedSchedule, ScheduleMetrics};
 pub(super) use load::{LoadedSchedules, load_at_start};
 
 use super::catalogue::Catalogue;
-use super::{BrokerTaskResult, capacity};
-use crate::api::{Content, Level, Publish};
+use super::{BrokerTaskResult, state_log};
 use crate::commit_log::{CommitLog, TransactionNotBegun};
 use crate::context::Context;
 use crate::context::tasks::Tasks;
@@ -43,10 +42,8 @@ use crate::error::{Code, RequestError};
 use crate::format::features::FrameFeatures;
 use crate::format::layout::SCHEDULES;
 use crate::format::schedule::{Schedule, ScheduleKey};
-use crate::log::admit::{Admission, BROKER, Sender};
-use crate::log::{LogHandle, defaults};
+use crate::log::LogHandle;
 use crate::maintenance::Maintenance;
-use crate::operation::{HandlerOutcome, HandlerResult, WakeCondition};
 use crate::partition::Partitions;
 use crate::units::{Instant, Offset};
 use table::ScheduleTable;
@@ -109,61 +106,17 @@ impl Scheduling<'_> {
         if self.schedules.is_unreadable { Err(RequestError::new(Code::Corrupt, UNREADABLE)) } else { Ok(()) }
     }
 
-    /// What becomes of a client's request that has not begun.
-    fn wait_or_refuse(&mut self, not_begun: TransactionNotBegun) -> HandlerResult {
-        match not_begun {
-            TransactionNotBegun::Refused(error) => Err(error),
-            TransactionNotBegun::Wait(cause) => Ok(HandlerOutcome::wait([cause])),
-            TransactionNotBegun::OverTotal(log, over) => {
-                capacity::free_space_for_publish(self.cx, self.partitions, &log, &over)
-            }
-        }
-    }
-
     /// The log of schedules. The first call begins step 1.
     fn log(&mut self) -> Result<LogHandle, TransactionNotBegun> {
         let Scheduling { cx, partitions, catalogue, maintenance, .. } = self;
-        let mut step = maintenance.enable_features(cx, FrameFeatures::SCHEDULES);
-        if let Ok(HandlerOutcome::Done(_)) = step {
-            if let Some(partition) = partitions.named(SCHEDULES) {
-                return Ok(partition.log().clone());
-            }
-            step = catalogue.begin_creation(cx, partitions, SCHEDULES, defaults::of_commits(), "");
-        }
-        Err(match step {
-            Ok(HandlerOutcome::Wait(mut wait)) => TransactionNotBegun::Wait(wait.causes.remove(0)),
-            Ok(_) => unreachable!("a creation waits"),
-            Err(error) => TransactionNotBegun::Refused(error),
-        })
+        let feature = FrameFeatures::SCHEDULES;
+        state_log::open(cx, partitions, catalogue, maintenance, SCHEDULES, feature)
     }
 
     /// Stores a schedule without a job, or with `None` its removal. Returns the offset after that message.
     fn store(&mut self, key: &ScheduleKey, schedule: Option<&Schedule>) -> Result<Offset, TransactionNotBegun> {
         let log = self.log()?;
-        let admission = log.admit(Sender::Patient(BROKER), &mut None, &schedule_message(key, schedule));
-        self.cx.pump_soon(log.key());
-        match admission {
-            Admission::Admitted(offset) => {
-                log.want_durable(self.cx, Offset(offset));
-                Ok(Offset(offset + 1))
-            }
-            Admission::Refused(error) => Err(TransactionNotBegun::Refused(error)),
-            Admission::OverTotal(over) => Err(TransactionNotBegun::OverTotal(log, over)),
-            Admission::Wait | Admission::Known(_) => {
-                Err(TransactionNotBegun::Wait(WakeCondition::FreeSpace(log.key())))
-            }
-        }
-    }
-}
-
-/// The message for the log of schedules.
-fn schedule_message(key: &ScheduleKey, schedule: Option<&Schedule>) -> Publish {
-    Publish {
-        topic: None,
-        level: Level::Durable,
-        id: None,
-        priority: 0,
-        content: Content::Batch(key.message(schedule)),
+        state_log::append(self.cx, &log, key.message(schedule))
     }
 }
 

@@ -4,6 +4,7 @@
 
 use super::{Scheduling, has_lost_topic};
 use crate::api::{Level, Publish, TopicPartition};
+use crate::broker::state_log;
 use crate::commit_log::TransactionNotBegun;
 use crate::error::{Code, RequestError};
 use crate::format::names;
@@ -75,7 +76,7 @@ impl Scheduling<'_> {
             return None;
         }
         let result = self.publish_retry(op, name, &key, schedule, job);
-        Some(result.or_else(|not_begun| self.wait_or_refuse(not_begun)))
+        Some(result.or_else(|not_begun| state_log::wait_or_refuse(self.cx, self.partitions, not_begun)))
     }
 
     fn publish_retry(

@@ -5,21 +5,21 @@
 use super::overlap::{blocking_job, forget_finished_retries};
 use super::table::{AT_ONCE, Delay};
 use super::waiting::RunOrder;
-use super::{Scheduling, has_lost_topic, schedule_message};
+use super::{Scheduling, has_lost_topic};
 use crate::api::{Attributes, Body, Content, Level, Publish};
-use crate::broker::{BrokerTaskResult, capacity};
+use crate::broker::{BrokerTaskResult, state_log};
 use crate::budget::meter;
 use crate::commit_log::TransactionNotBegun;
 use crate::context::notice::Notice;
 use crate::context::timers::Timer;
 use crate::effect::FieldValue;
-use crate::error::{Code, RequestError};
 use crate::format::message::Nulls;
 use crate::format::names;
 use crate::format::producers::id_of_text;
 use crate::format::schedule::{NAME_HEADER, Schedule, ScheduleDefinition, ScheduleKey, TIME_HEADER};
 use crate::io::PartitionId;
 use crate::log::LogHandle;
+use crate::log::admit::BROKER;
 use crate::recurrence::show_in_utc;
 use crate::units::Offset;
 use alloc::format;
@@ -38,9 +38,6 @@ const RETRY_MS_MAX: i64 = 1_000;
 const WARNING_MS: u64 = 10_000;
 /// The [work](meter) of looking at one schedule.
 pub(super) const SCHEDULE_WORK: u64 = 64 * meter::TOPIC;
-
-const MAY_BE_SUPERSEDED: &str = "this broker does not reach its store, so another one may have taken over and publish \
-                                 the same run; bring the store or the standby back";
 
 impl Scheduling<'_> {
     pub(in crate::broker) fn timer_fired(&mut self) {
@@ -140,9 +137,7 @@ impl Scheduling<'_> {
 
     /// Publishes the run of the time `schedule.after_ms`.
     fn publish_due(&mut self, key: &ScheduleKey, schedule: Schedule) -> Result<(), TransactionNotBegun> {
-        if self.cx.may_be_superseded() || self.cx.lacks_store {
-            return Err(TransactionNotBegun::Refused(RequestError::new(Code::NoCopies, MAY_BE_SUPERSEDED)));
-        }
+        state_log::check_not_superseded(self.cx)?;
         let job = job_of(key, &schedule.definition, schedule.after_ms, true);
         self.publish(key, Schedule { last_ms: Some(schedule.after_ms), ..schedule }, &job).map(drop)
     }
@@ -180,8 +175,8 @@ impl Scheduling<'_> {
         key: &ScheduleKey,
         schedule: Schedule,
     ) -> Result<(), TransactionNotBegun> {
-        let (schedules, note) = (self.log()?, schedule_message(key, Some(&schedule)));
-        self.commit_log.publish_run(self.cx, self.partitions, (log, job), (&schedules, &note))?;
+        let (schedules, note) = (self.log()?, Publish::of_broker(key.message(Some(&schedule))));
+        self.commit_log.publish_with_note(self.cx, self.partitions, BROKER, (log, job), (&schedules, &note))?;
         self.cx.io.spend(2 * meter::bytes(schedule.definition.value.len()));
         // Until the copies have it, a successor would publish it again.
         self.cx.notify(Notice::AwaitCopies);
@@ -191,12 +186,7 @@ impl Scheduling<'_> {
 
     /// Notes why a run is not published, and returns when to try again.
     fn postpone(&mut self, key: &ScheduleKey, due_ms: i64, obstacle: TransactionNotBegun) -> i64 {
-        let request_error = match obstacle {
-            TransactionNotBegun::Wait(_) => None,
-            TransactionNotBegun::Refused(error) => Some(error),
-            TransactionNotBegun::OverTotal(_, over) => capacity::free_space(self.cx, self.partitions, &over).err(),
-        };
-        let reason = request_error.map(|error| names::unescape_in_error_message(&error.message));
+        let reason = state_log::reason_for(self.cx, self.partitions, obstacle);
         let is_new = self.schedules.table.entry(key).delay.as_ref().is_none_or(|delay| delay.reason.is_none());
         if let Some(reason) = reason.as_ref().filter(|_| is_new && self.cx.now() >= self.schedules.next_warning) {
             self.schedules.next_warning = self.cx.now().after_ms(WARNING_MS);
@@ -256,5 +246,5 @@ pub(super) fn job_of(key: &ScheduleKey, definition: &ScheduleDefinition, time_ms
     let value =
         if definition.value.is_empty() { Body::default() } else { Bytes::from(definition.value.clone()).into() };
     let content = Content::with_id_text(attributes, &Nulls::NONE, value, id, id_text.as_deref());
-    Publish { topic: None, level: Level::Durable, id, priority: 0, content }
+    Publish { topic: None, level: Level::Durable, id, priority: 0, flow: None, content }
 }

@@ -190,7 +190,7 @@ impl Coordinator {
     fn append_outcome(&mut self, cx: &mut Context, own: &LogHandle, batch: &CommitBatch) -> Result<(), NotDone> {
         cx.io.spend(u64::from(batch.batch.count()) * meter::TOPIC);
         let content = Content::Batch(batch.batch.clone());
-        let publish = Publish { topic: None, level: Level::Durable, id: None, priority: 0, content };
+        let publish = Publish { topic: None, level: Level::Durable, id: None, priority: 0, flow: None, content };
         let admission = own.admit_outcome(&mut self.transactions.sender, &publish);
         cx.pump_soon(own.key());
         match admission {

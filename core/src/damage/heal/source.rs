@@ -418,6 +418,6 @@ impl HealSource {
 }
 
 fn is_internal(dir: &str) -> bool {
-    let names = [layout::COMMIT_LOG, layout::KAFKA_COMMITS, layout::KAFKA_ACCESS, layout::SCHEDULES];
-    names.iter().any(|name| dir == layout::topic(name))
+    let names = [layout::COMMIT_LOG, layout::KAFKA_COMMITS];
+    names.iter().chain(&layout::HIDDEN_LOGS).any(|name| dir == layout::topic(name))
 }

@@ -37,6 +37,8 @@ const LOST_ACLS: &str = "ACLs or SCRAM credentials of Kafka's tools may be lost,
                          broker says so at its start, create them all again";
 const LOST_SCHEDULES: &str = "schedules or their latest changes may be lost, and so may a run that falls into this \
                               downtime; check them with plimsoll schedule list after the start";
+const LOST_FLOWS: &str = "flows or some of their jobs may be lost, so those that were running wait for you; check them \
+                          with plimsoll flow list after the start";
 const LOST_COMMITS: &str = "commits of Kafka's groups are lost, so they can process messages again, also with \
                             transactions; retain-consumed waits for the groups that plimsoll status names after the \
                             start; set their offsets, or delete them";
@@ -387,6 +389,7 @@ impl SegmentSurvey<'_> {
                 note += match self.log.name.topic.as_str() {
                     layout::KAFKA_ACCESS => LOST_ACLS,
                     layout::SCHEDULES => LOST_SCHEDULES,
+                    layout::FLOWS => LOST_FLOWS,
                     _ => LOST_COMMITS,
                 };
             }

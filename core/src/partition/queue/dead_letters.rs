@@ -189,5 +189,12 @@ fn letter(topic: &str, group: &str, ledger: &Ledger, offset: Offset, stored: Sto
         .extend(headers.map(|(name, value)| (format!("{}{name}", job::DEAD).into_bytes(), value.into_bytes())));
     let id = Some((producer(ledger), dying.sequence));
     let content = Content::with_id_text(attributes, &nulls, Body::One(value), id, id_text.as_deref());
-    Publish { topic: Some(layout::dead_letters(topic).into()), level: Level::Durable, id, priority: 0, content }
+    Publish {
+        topic: Some(layout::dead_letters(topic).into()),
+        level: Level::Durable,
+        id,
+        priority: 0,
+        flow: None,
+        content,
+    }
 }

@@ -115,6 +115,7 @@ impl Queue {
             });
         });
         drop(done);
+        self.flow_jobs.add_confirmed(offsets, at);
         self.jobs_ended(cx, offsets);
         self.wake(cx, topic);
     }

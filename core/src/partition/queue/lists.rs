@@ -334,7 +334,7 @@ impl Queue {
     pub(in crate::partition) fn unconfirmed(&self, live: &mut Vec<Offset>) -> Offset {
         let mut backlog = self.leases().backlog().states(Offset(0), 0, true).map(|(offset, _)| Offset(offset));
         live.extend(self.leases().offsets().chain(backlog.by_ref().take(PACKED_AROUND_MAX)));
-        backlog.next().unwrap_or(self.next())
+        self.spare_flow_jobs(backlog.next().unwrap_or(self.next()))
     }
 
     /// The cancellations that it remembers.

@@ -17,6 +17,7 @@
 //! | `holds.rs` | `Holds` | the dead letters that a script is publishing again |
 //! | `running_jobs.rs` | `RunningJobs` | the progress and the ids of the jobs that run |
 //! | `done_jobs.rs` | `DoneJobs` | the latest confirmations |
+//! | `flow_jobs.rs` | `FlowJobs` | the ends of jobs that flows have to learn of |
 //! | `settings.rs`, `key_rules.rs`, `name.rs` | `StoredSettings`, `KeyRules`, `QueueName` | `queue.toml`, and the name |
 //!
 //! [`Queue`] connects these, for the events in this file and for the commands in the others:
@@ -39,6 +40,7 @@ mod configure;
 mod dead_letters;
 mod delivery;
 mod done_jobs;
+mod flow_jobs;
 mod holds;
 mod key_rules;
 mod leases;
@@ -62,6 +64,7 @@ mod settings;
 mod still_running;
 mod waiting;
 
+pub(crate) use flow_jobs::FlowJobOutcome;
 pub(crate) use leases::Confirmation;
 pub(crate) use lone_jobs::WorkerLoad;
 pub(super) use reads::{ClaimRequest, ReserveRequest};
@@ -88,6 +91,7 @@ use backlog::Turns;
 use callers::Callers;
 use dead_letters::DeadLetterMoves;
 use done_jobs::DoneJobs;
+use flow_jobs::FlowJobs;
 use holds::Holds;
 use ledger::{LeaseTable, Ledger, QueueLimits};
 use limits::PartitionLimits;
@@ -124,6 +128,7 @@ pub(super) struct Queue {
     holds: Holds,
     running: RunningJobs,
     done: DoneJobs,
+    flow_jobs: FlowJobs,
     /// Until then an operation may wait for the end of one of its jobs.
     watched_until: Instant,
     timer: Option<Instant>,
@@ -157,6 +162,7 @@ impl Queue {
             holds: Holds::default(),
             running: RunningJobs::new(&cx.memory, key),
             done: DoneJobs::new(&cx.memory),
+            flow_jobs: FlowJobs::default(),
             watched_until: Instant::ZERO,
             timer: None,
             last_turn: 0,
@@ -208,9 +214,9 @@ impl Queue {
         self.ledger.driver()
     }
 
-    /// All messages below this offset are confirmed, and the confirmations are forced.
+    /// All messages below this offset are confirmed, and the confirmations are forced. No flow needs them.
     pub(super) fn confirmed(&self) -> Offset {
-        self.ledger.journal().confirmed()
+        self.spare_flow_jobs(self.ledger.journal().confirmed())
     }
 
     /// No message from this offset on was ever delivered.

@@ -1,7 +1,7 @@
 //! A queue's part in progress and results (P31): PROGRESS, what a confirmation is to store, and the wait for the end of
 //! a job. `broker/results/` stores and finds the results.
 
-use super::{Queue, dead_letters};
+use super::Queue;
 use crate::api::{ConfirmedResult, Reply, ResultSource};
 use crate::budget::memory::MemoryCategory;
 use crate::budget::meter;
@@ -31,7 +31,7 @@ impl Queue {
     /// `None`: it keeps no results.
     pub(super) fn result_source(&self) -> Option<ResultSource> {
         let keep_ms = self.settings.keep_results_ms()?;
-        Some(ResultSource { queue_id: dead_letters::producer(&self.ledger), keep_ms })
+        Some(ResultSource { queue_id: self.id(), keep_ms })
     }
 
     /// The results for a CONFIRM that has not run yet. The inner error is what it has to wait for. A result that is too

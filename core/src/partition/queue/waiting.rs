@@ -60,6 +60,7 @@ impl Queue {
             JournalAppend::Later => return Ok(self.ledger.wait_for_space(cx)),
             JournalAppend::Full => return Err(self.no_space()),
         };
+        self.flow_jobs.add_cancellation(at);
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
         self.log().wait(Level::Durable, at, op.id, PendingReply::held(op));
         self.wake(cx, topic);

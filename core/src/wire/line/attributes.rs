@@ -1,13 +1,17 @@
-//! Reads the attributes of a message: `key=`, `id=`, `idText=`, `sent=`, `delay=`, `at=`, `priority=`, `null=` and
-//! `h.<name>=`.
+//! Reads the attributes of a message: `key=`, `id=`, `idText=`, `sent=`, `delay=`, `at=`, `priority=`, `flow=`,
+//! `null=` and `h.<name>=`.
 
+use super::names;
 use super::quote::quoted;
 use super::words::{Words, parse_number, parse_time};
-use crate::api::Attributes;
+use crate::api::{Attributes, FlowEntry};
 use crate::error::{ErrorKind, RequestError};
+use crate::format::flow::NAME_HEADER;
 use crate::format::job::{self, Due};
 use crate::format::message::Nulls;
+use crate::format::names::unescape;
 use alloc::format;
+use alloc::rc::Rc;
 use alloc::vec::Vec;
 
 /// The most headers that one message may have. The largest frame is 64 KiB larger than the largest payload limit, and
@@ -22,12 +26,13 @@ pub(super) struct ParsedAttributes {
     pub(super) id: Option<(u64, u32)>,
     pub(super) id_text: Option<Vec<u8>>,
     pub(super) priority: Option<u32>,
+    pub(super) flow: Option<Rc<FlowEntry>>,
 }
 
 impl ParsedAttributes {
     /// Reads all remaining words.
     pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<ParsedAttributes, RequestError> {
-        let ParsedAttributes { mut attributes, mut nulls, mut id, mut id_text, mut priority } =
+        let ParsedAttributes { mut attributes, mut nulls, mut id, mut id_text, mut priority, mut flow } =
             ParsedAttributes::default();
         let (mut time, mut text_of_id) = (None, None);
         while let Some(word) = words.next() {
@@ -55,6 +60,7 @@ impl ParsedAttributes {
                     id.replace(read.id).is_none()
                 }
                 (b"priority", _) if takes_id => priority.replace(words.priority(word)?).is_none(),
+                (b"flow", _) if takes_id => flow.replace(flow_entry(value)?).is_none(),
                 (b"idText", _) => id_text.replace(decoded(value)?).is_none(),
                 (b"null", _) => {
                     let named = parse_nulls(value).ok_or_else(|| wrong("a list like null=value,0,2"))?;
@@ -64,7 +70,7 @@ impl ParsedAttributes {
                     add_header(&mut attributes, decoded(header)?, decoded(value)?)?;
                     true
                 }
-                _ if takes_id => return Err(wrong("key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…")),
+                _ if takes_id => return Err(wrong("key=…, id=…, delay=…, at=…, flow=…, sent=…, null=… or h.<name>=…")),
                 _ => return Err(wrong("key=…, delay=…, at=…, sent=…, null=… or h.<name>=…")),
             };
             if !is_first {
@@ -76,7 +82,10 @@ impl ParsedAttributes {
         if let Some((header, value)) = time {
             add_header(&mut attributes, header.into(), value.into())?;
         }
-        Ok(ParsedAttributes { attributes, nulls, id, id_text: id_text.or(text_of_id), priority })
+        if let Some(flow) = &flow {
+            name_flow(&mut attributes, flow)?;
+        }
+        Ok(ParsedAttributes { attributes, nulls, id, id_text: id_text.or(text_of_id), priority, flow })
     }
 
     /// Fails if a part is null and has bytes, which would be lost.
@@ -88,6 +97,20 @@ impl ParsedAttributes {
         let message = "only an empty value, and headers with an empty value, can be null; headers count from 0; nothing was stored";
         Err(RequestError::new(ErrorKind::BadNulls, message))
     }
+}
+
+pub(super) fn flow_entry(name: &[u8]) -> Result<Rc<FlowEntry>, RequestError> {
+    Ok(Rc::new(FlowEntry { name: names::flow(name)?, retried: None }))
+}
+
+/// Gives a job the header with the name of its flow. One that was passed on from another job gets the new name.
+pub(super) fn name_flow(job: &mut Attributes, flow: &FlowEntry) -> Result<(), RequestError> {
+    let name = unescape(&flow.name).as_bytes().to_vec();
+    match job.headers.iter_mut().find(|(header, _)| header == NAME_HEADER.as_bytes()) {
+        Some((_, value)) => *value = name,
+        None => add_header(job, NAME_HEADER.into(), name)?,
+    }
+    Ok(())
 }
 
 fn parse_nulls(list: &[u8]) -> Option<Nulls> {

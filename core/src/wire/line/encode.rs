@@ -2,11 +2,12 @@
 //! formatted on the stack.
 
 use crate::api::{
-    DoneJob, GroupStatus, Item, JobCounts, JobState, JobStep, KeyBacklog, LEVELS, Level, PartitionLabel, PartitionList,
-    PendingState, PendingStatus, QueueLimit, QueueStatus, Reply, RunTime, ScheduleView, SettingValue, StepResult,
-    TopicStatus, WaitingState, percent,
+    DoneJob, FlowJobView, FlowView, GroupStatus, Item, JobCounts, JobState, JobStep, KeyBacklog, LEVELS, Level,
+    PartitionLabel, PartitionList, PendingState, PendingStatus, QueueLimit, QueueStatus, Reply, RunTime, ScheduleView,
+    SettingValue, StepResult, TopicStatus, WaitingState, percent,
 };
 use crate::error::{ErrorKind, RequestError};
+use crate::format::flow::{Flow, FlowStage};
 use crate::format::layout;
 use crate::format::message::{Message, Nulls};
 use crate::metric::{Decimal, Histogram, Value};
@@ -113,6 +114,8 @@ pub(super) fn encode_for(out: &mut Vec<u8>, reply: &Reply, features: Features) {
         Reply::Promoted { count } => number(out, "PROMOTED ", *count),
         Reply::JobSteps(steps) => return job_steps(out, steps, features.job_details),
         Reply::Schedules(views) => return schedules(out, views),
+        Reply::Flows(views) => return flows(out, views),
+        Reply::FlowJobs(jobs) => return flow_jobs(out, jobs),
         Reply::DoneJobs(jobs) => {
             for job in jobs {
                 number(out, "DONE ", job.offset);
@@ -549,6 +552,8 @@ fn cause(kind: ErrorKind) -> &'static str {
         ErrorKind::TimedOut => "timed-out",
         ErrorKind::ResultTooLarge => "result-too-large",
         ErrorKind::NoSchedule => "no-schedule",
+        ErrorKind::NoFlow => "no-flow",
+        ErrorKind::FlowEnded => "flow-ended",
         ErrorKind::Plain(_)
         | ErrorKind::RedisErr
         | ErrorKind::RedisNoGroup
@@ -678,6 +683,62 @@ fn schedules(out: &mut Vec<u8>, views: &[ScheduleView]) {
         out.push(b'\n');
     }
     encode_end(out, views.len() as u64);
+}
+
+fn flows(out: &mut Vec<u8>, views: &[FlowView]) {
+    for view in views {
+        let Flow { definition, stage, opened_ms, changed_ms, .. } = &view.flow;
+        text(out, "FLOW name=", &view.name);
+        text(out, " topic=", &definition.topic);
+        text(out, " state=", view.state.word());
+        text(out, " closed=", if *stage == FlowStage::Open { "no" } else { "yes" });
+        let continues = definition.continues_on_failure || *stage == FlowStage::ClosedAnyway;
+        text(out, " on-failure=", if continues { "continue" } else { "wait" });
+        number(out, " unfinished=", view.unfinished);
+        number(out, " done=", view.done);
+        number(out, " failed=", view.failed);
+        number(out, " opened=", *opened_ms);
+        if stage.has_ended() {
+            number(out, " ended=", *changed_ms);
+        }
+        if let FlowStage::Done { partition, offset } = *stage {
+            number(out, " job=", partition);
+            number(out, ":", offset);
+        }
+        if let Some(job) = &view.first_failed {
+            flow_job_fields(out, [" failedTopic=", " failedJob=", " failedQueue=", " failedState="], job);
+        }
+        if let Some(problem) = &view.problem {
+            escaped(out, " problem=", problem);
+        }
+        if let Some(is_changed) = view.is_changed {
+            text(out, " changed=", if is_changed { "yes" } else { "no" });
+        }
+        out.push(b'\n');
+    }
+    encode_end(out, views.len() as u64);
+}
+
+fn flow_jobs(out: &mut Vec<u8>, jobs: &[FlowJobView]) {
+    for job in jobs {
+        flow_job_fields(out, ["FLOWJOB topic=", " job=", " queue=", " state="], job);
+        number(out, " cursor=", job.key.queue_id);
+        number(out, "-", job.key.offset);
+        id_text(out, job.id_text.as_deref());
+        if let Some(result) = &job.result {
+            result_fields(out, result);
+        }
+        out.push(b'\n');
+    }
+    encode_end(out, jobs.len() as u64);
+}
+
+fn flow_job_fields(out: &mut Vec<u8>, [topic, position, queue, state]: [&str; 4], job: &FlowJobView) {
+    text(out, topic, &job.place.topic);
+    number(out, position, job.place.partition);
+    number(out, ":", job.key.offset);
+    text(out, queue, &job.place.queue);
+    text(out, state, job.state.word());
 }
 
 /// Appends `END`, with the number of messages (or of lines of a list) before it.

@@ -14,6 +14,7 @@ mod attributes;
 mod encode;
 mod failed;
 mod fan_out;
+mod flows;
 mod job_story;
 mod kafka_groups;
 mod kafka_transactions;
@@ -34,6 +35,7 @@ pub(crate) use encode::encode_reply;
 pub use encode::{encode_groups, encode_pending, encode_queues, encode_status};
 pub(super) use encode::{null_list, one_line};
 pub(super) use failed::read as read_failed;
+pub(super) use flows::read_script as read_flow_script;
 pub(super) use job_story::read as read_job_query;
 pub(super) use kafka_groups::read as read_kafka_groups;
 pub(super) use kafka_transactions::read as read_kafka_transactions;
@@ -304,7 +306,14 @@ impl LineCodec {
                     let value = input.take(length - begin);
                     input.skip(end + 1 - length);
                     let content = Content::Message { attributes: Attributes::default(), value };
-                    Next::Request(Request::Publish(Publish { topic, level, id: None, priority: 0, content }))
+                    Next::Request(Request::Publish(Publish {
+                        topic,
+                        level,
+                        id: None,
+                        priority: 0,
+                        flow: None,
+                        content,
+                    }))
                 }
                 Err(error) => {
                     input.skip(end + 1);
@@ -338,13 +347,16 @@ impl LineCodec {
                 Next::Script(failed.script(move |out, result| failed::write(out, result, features)))
             }));
         }
+        let features = self.features;
+        let write = move |out: &mut Vec<u8>, result| match result {
+            Ok(reply) => encode::encode_for(out, &reply, features),
+            Err(error) => encode::error(out, &error, features.causes),
+        };
         if let Some(query) = job_story::read(verb, rest) {
-            let features = self.features;
-            let write = move |out: &mut Vec<u8>, result| match result {
-                Ok(reply) => encode::encode_for(out, &reply, features),
-                Err(error) => encode::error(out, &error, features.causes),
-            };
             return Some(query.map_or_else(Next::Refused, |query| Next::Script(query.script(write))));
+        }
+        if let Some(script) = flows::read_script(verb, rest) {
+            return Some(script.map_or_else(Next::Refused, |script| Next::Script(script.script(write))));
         }
         if let Some(command) = kafka_groups::read(verb, rest) {
             return Some(command.map_or_else(Next::Refused, |command| {

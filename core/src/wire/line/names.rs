@@ -49,12 +49,20 @@ pub(in crate::wire) fn group(word: &[u8], form: NameForm) -> Result<String, Requ
     read(word, form, "group", names::escape)
 }
 
-/// With `@` and the time of a run it must fit into the text of an id.
 pub(super) fn schedule(word: &[u8]) -> Result<String, RequestError> {
+    start_of_id(word, "schedule")
+}
+
+pub(super) fn flow(word: &[u8]) -> Result<String, RequestError> {
+    start_of_id(word, "flow")
+}
+
+/// With `@` and a time, such a name must fit into the text of an id.
+fn start_of_id(word: &[u8], what: &str) -> Result<String, RequestError> {
     const BYTES_MAX: usize = 200;
-    let name = read(word, NameForm::Escaped, "schedule", names::escape)?;
+    let name = read(word, NameForm::Escaped, what, names::escape)?;
     if names::unescape(&name).len() > BYTES_MAX {
-        return Err(RequestError::new(Code::BadName, format!("the name of a schedule has at most {BYTES_MAX} bytes")));
+        return Err(RequestError::new(Code::BadName, format!("the name of a {what} has at most {BYTES_MAX} bytes")));
     }
     Ok(name)
 }

@@ -1,16 +1,18 @@
 //! Reads the verbs that publish: PUB, PUBN and PUBB.
 
-use super::attributes::{ParsedAttributes, add_header};
+use super::attributes::{ParsedAttributes, add_header, flow_entry, name_flow};
 use super::names::{LastTopic, NameForm};
+use super::quote::quoted;
 use super::transaction;
 use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, line_bytes_max, line_too_long, parse_number, split_word};
-use crate::api::{Attributes, Body, Content, Level, Publish, Request, TopicRef};
+use crate::api::{Attributes, Body, Content, FlowEntry, Level, Publish, Request, TopicRef};
 use crate::error::{Code, RequestError};
 use crate::format::message::Batch;
 use crate::format::percent;
 use crate::format::producers::id_of_text;
 use crate::wire::RequestLimits;
 use alloc::format;
+use alloc::rc::Rc;
 use alloc::vec::Vec;
 
 /// The verbs that publish. The last two have a body after their line.
@@ -19,12 +21,12 @@ pub(super) static VERBS: [Verb; 3] = [
     Verb {
         name: "PUBN",
         usage: "PUBN [@topic] <level> <number of bytes> [key=<key>] [id=<text>|<producer>:<sequence>] [delay=<ms>|at=<ms since 1970>] [sent=<ms since 1970>] \
-                [priority=<number>] [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
+                [priority=<number>] [flow=<name>] [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
     },
     Verb {
         name: "PUBB",
         usage: "PUBB [@topic] <level> <messages> <number of bytes> [id=<producer>:<sequence>] [priority=<number>] \
-                [META] and then the bytes (before each message its length, u32; with META also its attributes and \
+                [flow=<name>] [META] and then the bytes (before each message its length, u32; with META also its attributes and \
                 their length) and a newline",
     },
 ];
@@ -37,18 +39,22 @@ pub(super) struct PendingPublish {
     level: Level,
     id: Option<(u64, u32)>,
     priority: u32,
+    flow: Option<Rc<FlowEntry>>,
     messages: ExpectedBody,
 }
 
 #[derive(Debug)]
 enum ExpectedBody {
     One(ParsedAttributes),
-    /// With `has_attributes` (`META`) each message in the body has its own attributes.
-    Batch {
-        count: u32,
-        has_attributes: bool,
-        id_text: Option<Vec<u8>>,
-    },
+    Batch(ExpectedBatch),
+}
+
+#[derive(Debug)]
+struct ExpectedBatch {
+    count: u32,
+    /// With `META` each message in the body has its own attributes.
+    has_attributes: bool,
+    id_text: Option<Vec<u8>>,
 }
 
 /// The text after `PUB`, if the line begins with this verb.
@@ -111,55 +117,50 @@ impl PendingPublish {
         let level = words.level()?;
         if is_batch(verb) {
             let count = count_of_batch(&mut words, bytes, limits)?;
-            let (mut id, mut id_text) = (None, None);
-            let is_priority = |word: &[u8]| word.starts_with(b"priority=");
-            if words.clone().next().is_some_and(|word| !word.eq_ignore_ascii_case(b"META") && !is_priority(word)) {
-                let word = words.next().unwrap_or_default();
-                let read = words.id_with_text(word)?;
-                (id, id_text) = (Some(read.id), read.text);
-            }
-            let mut priority = 0;
-            if let Some(word) = words.clone().next().filter(|word| is_priority(word)) {
+            let (mut id, mut id_text, mut priority, mut flow) = (None, None, None, None);
+            while let Some(word) = words.clone().next().filter(|word| !word.eq_ignore_ascii_case(b"META")) {
                 words.next();
-                priority = words.priority(word)?;
+                match word.strip_prefix(b"flow=") {
+                    Some(name) if flow.is_none() => flow = Some(flow_entry(name)?),
+                    None if word.starts_with(b"priority=") && priority.is_none() => {
+                        priority = Some(words.priority(word)?);
+                    }
+                    None if id.is_none() => {
+                        let read = words.id_with_text(word)?;
+                        (id, id_text) = (Some(read.id), read.text);
+                    }
+                    _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
+                }
             }
-            let has_attributes = words.meta()?;
+            let messages = ExpectedBody::Batch(ExpectedBatch { count, has_attributes: words.meta()?, id_text });
             words.end()?;
-            return Ok(PendingPublish {
-                verb,
-                topic,
-                level,
-                id,
-                priority,
-                messages: ExpectedBody::Batch { count, has_attributes, id_text },
-            });
+            return Ok(PendingPublish { verb, topic, level, id, priority: priority.unwrap_or(0), flow, messages });
         }
         words.next();
         let described = ParsedAttributes::read(&mut words, true)?;
         described.check_nulls(bytes)?;
         check_size(&described.attributes, bytes, limits)?;
-        let (id, priority) = (described.id, described.priority.unwrap_or(0));
-        Ok(PendingPublish { verb, topic, level, id, priority, messages: ExpectedBody::One(described) })
+        let (id, priority, flow) = (described.id, described.priority.unwrap_or(0), described.flow.clone());
+        Ok(PendingPublish { verb, topic, level, id, priority, flow, messages: ExpectedBody::One(described) })
     }
 
     /// Completes the publish with its body.
     pub(super) fn with(self, body: Body, limits: &RequestLimits) -> Result<Request, RequestError> {
-        let PendingPublish { verb, topic, level, id, priority, messages } = self;
-        let (ExpectedBody::One(ParsedAttributes { id_text, .. }) | ExpectedBody::Batch { id_text, .. }) = &messages;
+        let PendingPublish { verb, topic, level, id, priority, flow, messages } = self;
+        let (ExpectedBody::One(ParsedAttributes { id_text, .. }) | ExpectedBody::Batch(ExpectedBatch { id_text, .. })) =
+            &messages;
         // `idText=` beside a numeric id is only shown.
         let has_text_id = id_text.as_deref().is_some_and(|text| id == Some(id_of_text(text)));
         let mut content = match messages {
             ExpectedBody::One(ParsedAttributes { attributes, nulls, id_text, .. }) => {
                 Content::with_id_text(attributes, &nulls, body, id, id_text.as_deref())
             }
-            ExpectedBody::Batch { count, has_attributes, id_text } => {
-                Content::Batch(batch(verb, &body, count, has_attributes, id, id_text.as_deref(), limits)?)
-            }
+            ExpectedBody::Batch(expected) => Content::Batch(batch(verb, &body, expected, id, flow.as_deref(), limits)?),
         };
         if has_text_id {
             content.add_fingerprint();
         }
-        Ok(Request::Publish(Publish { topic, level, id, priority, content }))
+        Ok(Request::Publish(Publish { topic, level, id, priority, flow, content }))
     }
 }
 
@@ -197,13 +198,12 @@ fn count_of_batch(words: &mut Words<'_>, bytes: usize, limits: &RequestLimits) -
 fn batch(
     verb: &'static Verb,
     body: &Body,
-    count: u32,
-    has_attributes: bool,
+    ExpectedBatch { count, has_attributes, id_text }: ExpectedBatch,
     id: Option<(u64, u32)>,
-    id_text: Option<&[u8]>,
+    flow: Option<&FlowEntry>,
     limits: &RequestLimits,
 ) -> Result<Batch, RequestError> {
-    let mut rest = body.reader();
+    let (mut rest, id_text) = (body.reader(), id_text.as_deref());
     let mut batch = Batch::with_capacity(body.len() + count as usize + 12 + id_text.map_or(0, |text| 3 + text.len()));
     for at in 1..=count {
         let cut_off = || verb.wrong(format_args!("message {at} of {count} does not end within the batch"));
@@ -212,6 +212,9 @@ fn batch(
             let bytes = rest.sized().ok_or_else(cut_off)?;
             let text = rest.joined(bytes);
             described = ParsedAttributes::read(&mut Words::new(verb, &text), false)?;
+        }
+        if let Some(flow) = flow {
+            name_flow(&mut described.attributes, flow)?;
         }
         let bytes = rest.sized().ok_or_else(cut_off)?;
         (described.check_nulls(bytes).and_then(|()| check_size(&described.attributes, bytes, limits)))

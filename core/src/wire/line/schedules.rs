@@ -3,7 +3,7 @@
 use super::attributes::add_header;
 use super::names::{self, NameForm};
 use super::quote::quoted;
-use super::words::Words;
+use super::words::{Words, split_at_equals};
 use crate::api::{Attributes, Request, ScheduleFilter, command};
 use crate::error::RequestError;
 use crate::format::schedule::{ScheduleDefinition, ScheduleKey};
@@ -72,9 +72,4 @@ pub(super) fn read_list(words: &mut Words<'_>) -> Result<Request, RequestError> 
     }
     let after = after_topic.zip(after).map(|(topic, name)| ScheduleKey { topic: topic.into(), name: name.into() });
     Ok(command::ListSchedules { filter: Box::new(ScheduleFilter { topic, name, after }) }.into())
-}
-
-/// A word without `=` has no name.
-fn split_at_equals(word: &[u8]) -> (&[u8], &[u8]) {
-    memchr::memchr(b'=', word).map_or((&[], word), |equals| (&word[..equals], &word[equals + 1..]))
 }

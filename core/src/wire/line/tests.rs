@@ -82,7 +82,7 @@ fn publish_with(
     value: &[u8],
 ) -> Request {
     let content = Content::Message { attributes, value: Bytes::copy_from_slice(value).into() };
-    Request::Publish(Publish { topic: topic.map(Rc::from), level, id, priority: 0, content })
+    Request::Publish(Publish { topic: topic.map(Rc::from), level, id, priority: 0, flow: None, content })
 }
 
 fn attributes(sent_ms: Option<i64>, key: Option<&str>, headers: &[(&str, &str)]) -> Attributes {
@@ -102,7 +102,14 @@ fn batch_with(topic: Option<&str>, level: Level, id: Option<(u64, u32)>, message
         let head = attributes.head(id.filter(|_| at == 0));
         batch.push(&head, value.len(), |out| out.extend_from_slice(value.as_bytes()));
     }
-    Request::Publish(Publish { topic: topic.map(Rc::from), level, id, priority: 0, content: Content::Batch(batch) })
+    Request::Publish(Publish {
+        topic: topic.map(Rc::from),
+        level,
+        id,
+        priority: 0,
+        flow: None,
+        content: Content::Batch(batch),
+    })
 }
 
 fn read(from: &[(Option<&str>, u64)], max: u64, wait_ms: u64, meta: bool) -> Request {

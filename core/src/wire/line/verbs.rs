@@ -4,7 +4,7 @@
 use super::names::{self, NameForm};
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number};
-use super::{failed, job_story, kafka_groups, kafka_transactions, kafka_users, publish, schedules, transaction};
+use super::{failed, flows, job_story, kafka_groups, kafka_transactions, kafka_users, publish, schedules, transaction};
 use crate::api::{Claim, Level, Request, SeekTo, WaitingKind, command};
 use crate::error::{Code, RequestError};
 use crate::queue_settings::{QueueSettings, with_redis_lease};
@@ -24,7 +24,7 @@ const TOPICS_MAX: usize = 100;
 type ReadWords = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, ReadWords); 52] = [
+static VERBS: [(Verb, ReadWords); 54] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -194,6 +194,18 @@ static VERBS: [(Verb, ReadWords); 52] = [
         Verb { name: "SCHEDULES", usage: "SCHEDULES [@topic] [name=<name>] [afterTopic=<topic>] [after=<name>]" },
         schedules::read_list,
     ),
+    (
+        Verb {
+            name: "FLOW",
+            usage: "FLOW <name> show|delete|close|open [anyway] [@topic] [on-failure=wait|continue] [queue=<group>]… \
+                    [priority=<number>] [key=<key>] [h.<name>=<value>]… [value=<value>]",
+        },
+        flows::read_command,
+    ),
+    (
+        Verb { name: "FLOWS", usage: "FLOWS [state=open|running|failed|done|cancelled] [after=<name>]" },
+        flows::read_list,
+    ),
     (Verb { name: "QUEUES", usage: "QUEUES [@topic]" }, |words| Ok(command::Queues { topic: words.topic()? }.into())),
     (
         Verb { name: "PENDING", usage: "PENDING [@topic] <group> [<from offset> [<max messages> [<idle ms>]]]" },
@@ -347,6 +359,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
         .chain([&transaction::VERB])
         .chain(VERBS.iter().map(|(verb, _)| verb))
         .chain(&failed::VERBS)
+        .chain(&flows::VERBS)
         .chain(&job_story::VERBS)
         .chain(&kafka_groups::VERBS)
         .chain(&kafka_transactions::VERBS)

@@ -393,6 +393,11 @@ pub(super) fn split_word(text: &[u8]) -> (&[u8], &[u8]) {
     }
 }
 
+/// A word without `=` has no name.
+pub(super) fn split_at_equals(word: &[u8]) -> (&[u8], &[u8]) {
+    memchr::memchr(b'=', word).map_or((&[], word), |equals| (&word[..equals], &word[equals + 1..]))
+}
+
 /// Reads a number. Only digits are allowed: no sign, no `_`.
 pub(crate) fn parse_number(word: &[u8]) -> Option<u64> {
     let mut number: u64 = 0;

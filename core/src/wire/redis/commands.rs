@@ -294,6 +294,7 @@ impl Commands {
                     level,
                     id: None,
                     priority: 0,
+                    flow: None,
                     content: Content::Message { attributes, value },
                 }))
             }));
@@ -381,11 +382,15 @@ fn request(
         let script = command?.script(move |out, response| kafka_transactions::write(out, response, dialect));
         return Ok(ParsedCommand::Script(script));
     }
+    let write = move |out: &mut Vec<u8>, result| match result {
+        Ok(reply) => dialect.encode(out, &reply),
+        Err(error) => out.request_error(&error),
+    };
     if let Some(query) = line::read_job_query(name, &line) {
-        return Ok(ParsedCommand::Script(query?.script(move |out, result| match result {
-            Ok(reply) => dialect.encode(out, &reply),
-            Err(error) => out.request_error(&error),
-        })));
+        return Ok(ParsedCommand::Script(query?.script(write)));
+    }
+    if let Some(script) = line::read_flow_script(name, &line) {
+        return Ok(ParsedCommand::Script(script?.script(write)));
     }
     match line::read_failed(name, &line, limits) {
         Some(failed) => Ok(ParsedCommand::Script(failed?.script(move |out, result| match result {

@@ -177,6 +177,8 @@ impl Dialect {
             | Reply::DoneJobs(_)
             | Reply::IdTexts(_)
             | Reply::Schedules(_)
+            | Reply::Flows(_)
+            | Reply::FlowJobs(_)
             | Reply::Searched(_)
             | Reply::Waiting(_)
             | Reply::Consumers(_)

@@ -77,7 +77,10 @@ impl Codec for RedisCodec {
             let content = Content::encoded(attributes, value);
             input.skip(length);
             let level = self.commands.dialect.xadd_level;
-            return Next::InForm(Request::Publish(Publish { topic, level, id: None, priority: 0, content }), Form::Id);
+            return Next::InForm(
+                Request::Publish(Publish { topic, level, id: None, priority: 0, flow: None, content }),
+                Form::Id,
+            );
         }
         loop {
             match self.step(input) {

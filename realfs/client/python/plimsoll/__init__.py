@@ -24,6 +24,7 @@ from ._errors import (
     RetryLater,
     Unpublished,
 )
+from ._flows import Flow, FlowJob
 from ._jobs import DoneJob, JobStep, KeyBacklog, Pending, Waiting
 from ._kafka_transactions import KafkaTransaction, KafkaTransactionPartition
 from ._position import Position
@@ -43,6 +44,8 @@ __all__ = [
     "ConnectionLost",
     "Diverged",
     "DoneJob",
+    "Flow",
+    "FlowJob",
     "Gap",
     "JobStep",
     "KafkaTransaction",

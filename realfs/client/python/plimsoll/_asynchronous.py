@@ -7,6 +7,7 @@ from datetime import datetime, tzinfo
 from types import TracebackType
 from typing import Literal, TypeVar
 
+from . import _flows as flows
 from . import _job_ids as job_ids
 from . import _jobs as jobs
 from . import _kafka_transactions as kafka_transactions
@@ -16,6 +17,7 @@ from . import _requests as requests
 from . import _schedules as schedules
 from ._arguments import OMITTED, Omitted
 from ._base import BaseClient
+from ._flows import Flow, FlowJob, FlowState, JobSelection, OnFailure
 from ._jobs import DoneJob, Job, JobName, JobStep, KeyBacklog, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import AsyncOutcomes
@@ -75,9 +77,10 @@ class AsyncClient(BaseClient[TaskDriver]):
         delay: Delay | None = None,
         at: datetime | None = None,
         priority: int = 0,
+        flow: str | None = None,
     ) -> Published:
         """As `Client.publish`."""
-        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
+        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority, flow=flow)
         return await self._ask(publish(topic, level, message, id))
 
     async def publish_batch(
@@ -343,6 +346,50 @@ class AsyncClient(BaseClient[TaskDriver]):
     async def queues(self, topic: str | None = None) -> list[dict[str, str]]:
         """The work queues of a topic, with an entry for each partition."""
         return await self._ask(requests.queues(topic))
+
+    async def open_flow(
+        self,
+        name: str,
+        value: Text = b"",
+        *,
+        topic: str,
+        on_failure: OnFailure = "wait",
+        queues: Sequence[str] = (),
+        priority: int = 0,
+        key: Text | None = None,
+        headers: Headers = (),
+    ) -> Flow:
+        """As `Client.open_flow`."""
+        request = flows.define(name, value, topic=topic, on_failure=on_failure, queues=queues, priority=priority, key=key, headers=headers)
+        return (await self._ask(request))[0]
+
+    async def close_flow(self, name: str, *, anyway: bool = False) -> Flow:
+        """As `Client.close_flow`."""
+        return (await self._ask(flows.close(name, anyway=anyway)))[0]
+
+    async def cancel_flow(self, name: str) -> Flow:
+        """As `Client.cancel_flow`."""
+        return (await self._ask(flows.cancel(name)))[0]
+
+    async def delete_flow(self, name: str) -> Flow:
+        """As `Client.delete_flow`."""
+        return (await self._ask(flows.delete(name)))[0]
+
+    async def flow(self, name: str) -> Flow:
+        """As `Client.flow`."""
+        return (await self._ask(flows.show(name)))[0]
+
+    async def flows(self, state: FlowState | None = None) -> list[Flow]:
+        """As `Client.flows`."""
+        return await self._driver.run(flows.listed(self._engine, state))
+
+    async def flow_jobs(self, name: str, state: JobSelection = "all") -> list[FlowJob]:
+        """As `Client.flow_jobs`."""
+        return await self._driver.run(flows.jobs(self._engine, name, state))
+
+    async def flow_results(self, name: str) -> list[FlowJob]:
+        """As `Client.flow_results`."""
+        return await self._driver.run(flows.jobs(self._engine, name, "results"))
 
     async def set_schedule(
         self,

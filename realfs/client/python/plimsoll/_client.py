@@ -7,6 +7,7 @@ from datetime import datetime, tzinfo
 from types import TracebackType
 from typing import Literal, TypeVar
 
+from . import _flows as flows
 from . import _job_ids as job_ids
 from . import _jobs as jobs
 from . import _kafka_transactions as kafka_transactions
@@ -16,6 +17,7 @@ from . import _requests as requests
 from . import _schedules as schedules
 from ._arguments import OMITTED, Omitted
 from ._base import BaseClient
+from ._flows import Flow, FlowJob, FlowState, JobSelection, OnFailure
 from ._jobs import DoneJob, Job, JobName, JobStep, KeyBacklog, Page, Pending, Selection, Waiting
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import Outcomes
@@ -116,6 +118,7 @@ class Client(BaseClient[ThreadDriver]):
         delay: Delay | None = None,
         at: datetime | None = None,
         priority: int = 0,
+        flow: str | None = None,
     ) -> Published:
         """Publishes a message, and returns when it has reached the level.
 
@@ -123,14 +126,14 @@ class Client(BaseClient[ThreadDriver]):
         It is repeated when the connection is lost. See `Published.duplicate`.
 
         A work queue delivers the message after `delay`, in seconds or as a timedelta, or `at` a datetime with a time zone.
-        In a topic with priorities, it delivers the highest `priority` first.
+        In a topic with priorities, it delivers the highest `priority` first. With `flow` it is a job of that flow: see `open_flow`.
 
         The value, or the value of a header, can be `plimsoll.NULL`. Consumers get `b""`, and can tell the difference
         by `Message.is_null` and `Message.null_headers`.
 
         `duplicate` is also true if this call stored the message, lost the reply, and repeated the publish.
         """
-        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
+        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority, flow=flow)
         return self._ask(publish(topic, level, message, id))
 
     def publish_batch(
@@ -477,6 +480,54 @@ class Client(BaseClient[ThreadDriver]):
     def queues(self, topic: str | None = None) -> list[dict[str, str]]:
         """The work queues of a topic, with an entry for each partition."""
         return self._ask(requests.queues(topic))
+
+    def open_flow(
+        self,
+        name: str,
+        value: Text = b"",
+        *,
+        topic: str,
+        on_failure: OnFailure = "wait",
+        queues: Sequence[str] = (),
+        priority: int = 0,
+        key: Text | None = None,
+        headers: Headers = (),
+    ) -> Flow:
+        """Opens a flow, whose follow-up is `value` in `topic`. Add jobs with `publish(flow=name)`, and then close it.
+
+        The same call again changes nothing, also after the flow has ended. With `on_failure="continue"` the follow-up also
+        comes if jobs have failed for good. In a topic with several work queues, jobs count in the one that `queues` names.
+        """
+        request = flows.define(name, value, topic=topic, on_failure=on_failure, queues=queues, priority=priority, key=key, headers=headers)
+        return self._ask(request)[0]
+
+    def close_flow(self, name: str, *, anyway: bool = False) -> Flow:
+        """Lets the follow-up come when all jobs of the flow are done. With `anyway`, failed jobs don't hold it back."""
+        return self._ask(flows.close(name, anyway=anyway))[0]
+
+    def cancel_flow(self, name: str) -> Flow:
+        """Ends a flow without its follow-up, and cancels its jobs that are not running."""
+        return self._ask(flows.cancel(name))[0]
+
+    def delete_flow(self, name: str) -> Flow:
+        """Forgets a flow that has ended, so that its name is free. Returns what it was."""
+        return self._ask(flows.delete(name))[0]
+
+    def flow(self, name: str) -> Flow:
+        """One flow. If there is none, raises `Refused` with the cause `no-flow`."""
+        return self._ask(flows.show(name))[0]
+
+    def flows(self, state: FlowState | None = None) -> list[Flow]:
+        """The flows in this state, or all that the user may see, sorted by name."""
+        return self._driver.run(flows.listed(self._engine, state))
+
+    def flow_jobs(self, name: str, state: JobSelection = "all") -> list[FlowJob]:
+        """The jobs of a flow. A retry takes the place of its job."""
+        return self._driver.run(flows.jobs(self._engine, name, state))
+
+    def flow_results(self, name: str) -> list[FlowJob]:
+        """The jobs of a flow that are done, with their results. Those of one partition are in order."""
+        return self._driver.run(flows.jobs(self._engine, name, "results"))
 
     def set_schedule(
         self,

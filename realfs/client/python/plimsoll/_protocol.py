@@ -69,6 +69,8 @@ class Publication:
     """For `publish_all`. A batch has one id for all of its messages."""
     priority: int = 0
     """In a topic with priorities, work queues deliver the highest first. The messages of a batch have the same."""
+    flow: str | None = None
+    """The flow whose follow-up waits for this job. The messages of a batch have the same."""
 
 
 @dataclass(frozen=True)
@@ -96,6 +98,12 @@ class Message(Located):
 
     def _locate(self) -> tuple[Log, int]:
         return Log(self.partition, self._log), self.offset
+
+    @property
+    def flow(self) -> str | None:
+        """The name of the flow to which this job belongs, or whose follow-up it is."""
+        name = dict(self.headers).get("plimsoll-flow")
+        return None if name is None else name.decode("utf-8", "surrogateescape")
 
     @property
     def failed_job(self) -> Position | None:
@@ -342,7 +350,7 @@ def publish(topic: str | None, level: Level | None, message: Publication | Value
         if id is not None:
             raise ValueError("a message has an id of its own, and publish_all has a producer; give only one of them")
         id = own
-    words = [len(value), *attributes, *id_words(id), *_priority_words([message])]
+    words = [len(value), *attributes, *id_words(id), *_priority_words([message]), *_flow_words([message])]
     return _publish("PUBN", topic, level, words, value, id is not None)
 
 
@@ -355,8 +363,27 @@ def publish_batch(topic: str | None, level: Level | None, messages: Sequence[Pub
     for attributes, value in map(_encode, messages):
         for part in (" ".join(attributes).encode(), value):
             body += len(part).to_bytes(4, "big") + part
-    words = [len(messages), len(body), *id_words(id), *_priority_words(messages), "META"]
+    words = [len(messages), len(body), *id_words(id), *_priority_words(messages), *_flow_words(messages), "META"]
     return _publish("PUBB", topic, level, words, bytes(body), id is not None)
+
+
+def stored_job_words(value: Text, *, priority: int, key: Text | None, headers: Headers) -> list[str]:
+    """The words for a job that the broker publishes later, for a schedule or a flow."""
+    parts = [(b"value", check.data("value", value))]
+    if key is not None:
+        parts.append((b"key", check.data("key", key)))
+    for header, text in check.headers(headers):
+        if text is None:
+            raise ValueError("the headers of a schedule or a follow-up can't be NULL")
+        parts.append((b"h." + header, text))
+    return [f"priority={check.priority(priority)}", *("=".join(quote_from_bytes(side, safe="") for side in part) for part in parts)]
+
+
+def _flow_words(messages: Sequence[Publication | Value]) -> list[str]:
+    flows = {it.flow if isinstance(it, Publication) else None for it in messages}
+    if len(flows) > 1:
+        raise ValueError("the messages of a batch have one flow; use a Transaction for several")
+    return [f"flow={check.escaped(check.name('flow', flow))}" for flow in flows if flow is not None]
 
 
 def _priority_words(messages: Sequence[Publication | Value]) -> list[str]:

@@ -10,7 +10,7 @@ from urllib.parse import quote_from_bytes, unquote_to_bytes
 from . import _arguments as check
 from ._engine import Engine
 from ._position import Position
-from ._protocol import Headers, Published, Request, Text, ask, ask_list, fields, published
+from ._protocol import Headers, Published, Request, Text, ask, ask_list, fields, published, stored_job_words
 from ._steps import Steps
 
 Overlap = Literal["allow", "skip"]
@@ -62,15 +62,9 @@ def define(
     if not isinstance(cron, str):
         raise TypeError(check.wrong("cron", 'a pattern such as "0 3 * * *"', cron))
     # The text of a ZoneInfo is its name.
-    parts = {b"cron": cron.encode(), b"zone": check.name("zone", zone).encode(), b"value": check.data("value", value)}
-    if key is not None:
-        parts[b"key"] = check.data("key", key)
-    words = [f"overlap={overlap}", f"priority={check.priority(priority)}", *map(_word, parts.items())]
-    for header, text in check.headers(headers):
-        if text is None:
-            raise ValueError("the headers of a schedule can't be NULL")
-        words.append(_word((b"h." + header, text)))
-    return _repeatable(_change(topic, name, "set", *words))
+    timing = [f"cron={quote_from_bytes(cron.encode(), safe='')}", f"zone={quote_from_bytes(check.name('zone', zone).encode(), safe='')}"]
+    job = stored_job_words(value, priority=priority, key=key, headers=headers)
+    return _repeatable(_change(topic, name, "set", f"overlap={overlap}", *timing, *job))
 
 
 def pause(topic: str | None, name: str) -> Request[list[Schedule]]:
@@ -109,10 +103,6 @@ def _repeatable(request: Request[list[Schedule]]) -> Request[list[Schedule]]:
 
 def _name(name: str) -> str:
     return check.escaped(check.name("name", name))
-
-
-def _word(pair: tuple[bytes, bytes]) -> str:
-    return "=".join(quote_from_bytes(part, safe="") for part in pair)
 
 
 def _schedule(text: str) -> Schedule:

@@ -76,10 +76,11 @@ class Transaction:
         delay: Delay | None = None,
         at: datetime | None = None,
         priority: int = 0,
+        flow: str | None = None,
     ) -> Transaction:
         """Publishes a message. Its key chooses the partition."""
         id = None if self._has_publish else self._id
-        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority)
+        message = Publication(value, key, headers, sent_ms, delay, at, priority=priority, flow=flow)
         self._parts.append(publish(topic, Level.DURABLE, message, id))
         self._has_publish, self._committed_at = True, -math.inf
         return self

@@ -32,6 +32,8 @@ pub struct Publication<'a> {
     pub due: Due,
     /// In a topic with the setting `priorities`, work queues deliver the jobs of the highest first. The lowest is 0.
     pub priority: u32,
+    /// The [flow](crate::Client::open_flow) whose follow-up waits for this job.
+    pub flow: Option<&'a str>,
     /// For `plimsoll import`: the text of the id that the message had in its first topic.
     #[doc(hidden)]
     pub earlier_id: Option<&'a str>,
@@ -49,6 +51,7 @@ impl<'a> Publication<'a> {
             id: None,
             due: Due::Now,
             priority: 0,
+            flow: None,
             earlier_id: None,
         }
     }
@@ -78,7 +81,12 @@ impl<'a> Publication<'a> {
         Publication { priority, ..self }
     }
 
-    /// Whether it has more than a value, an id and a priority, which a batch states once for all its messages.
+    /// The same as a job of a flow.
+    pub fn flow(self, name: &'a str) -> Publication<'a> {
+        Publication { flow: Some(name), ..self }
+    }
+
+    /// Whether it has more than a value, an id, a priority and a flow, which a batch states once for all its messages.
     pub(crate) fn has_attributes(&self) -> bool {
         self.key.is_some()
             || !self.headers.is_empty()
@@ -118,6 +126,13 @@ fn append_due(out: &mut Vec<u8>, due: Due) {
 fn append_priority(out: &mut Vec<u8>, priority: u32) {
     if priority > 0 {
         append_word(out, format!("priority={priority}").as_bytes());
+    }
+}
+
+fn append_flow(out: &mut Vec<u8>, flow: Option<&str>) {
+    if let Some(name) = flow {
+        out.extend_from_slice(b" flow=");
+        percent::encode(out, name.as_bytes());
     }
 }
 
@@ -162,6 +177,13 @@ pub enum Word<'a> {
     Position(Position),
     /// A place in a log.
     Place(SeekTo),
+}
+
+/// The name for a [`Word::Bytes`] that is a header.
+pub(crate) fn header_word(name: &[u8]) -> String {
+    let mut word = b"h.".to_vec();
+    percent::encode(&mut word, name);
+    String::from_utf8_lossy(&word).into_owned()
 }
 
 /// Appends a request of one line: the verb, the topic if one is named, and the words.
@@ -214,7 +236,7 @@ pub fn encode_publish(out: &mut Vec<u8>, topic: &str, level: Level, message: &Pu
     let value = message.value;
     // The broker would take the space for a separator, and the carriage return for a part of the line end.
     let loses_an_end = value.first() == Some(&b' ') || value.last() == Some(&b'\r');
-    let is_only_a_value = !message.has_attributes() && message.id.is_none() && message.priority == 0;
+    let is_only_a_value = !message.has_attributes() && message.id.is_none() && message.priority == 0 && message.flow.is_none();
     if is_only_a_value && !value.is_empty() && !loses_an_end && memchr(b'\n', value).is_none() {
         begin(out, "PUB", Some(topic))?;
         append_word(out, level.as_str().as_bytes());
@@ -228,13 +250,14 @@ pub fn encode_publish(out: &mut Vec<u8>, topic: &str, level: Level, message: &Pu
     append_number(out, value.len() as u64);
     append_attributes(out, message);
     append_priority(out, message.priority);
+    append_flow(out, message.flow);
     out.push(b'\n');
     out.extend_from_slice(value);
     out.push(b'\n');
     Ok(())
 }
 
-/// Appends everything but the value and the priority, each part after a space.
+/// Appends everything but the value, the priority and the flow, each part after a space.
 fn append_attributes(out: &mut Vec<u8>, message: &Publication<'_>) {
     if let Some(key) = message.key {
         out.extend_from_slice(b" key=");
@@ -268,8 +291,8 @@ pub(crate) fn append_to_batch(body: &mut Vec<u8>, value: &[u8]) {
 /// id is that of the whole batch, so the messages have none.
 ///
 /// # Errors
-/// [`Error::Request`] where the topic's name or the id is empty, a message has an id, or the priorities differ. Nothing
-/// is appended then.
+/// [`Error::Request`] where the topic's name or the id is empty, a message has an id, or the priorities or the flows
+/// differ. Nothing is appended then.
 pub fn encode_batch(
     out: &mut Vec<u8>,
     topic: &str,
@@ -287,6 +310,10 @@ pub fn encode_batch(
     if messages.iter().any(|message| message.priority != priority) {
         return Err(Error::Request("the jobs of a batch have one priority; use a transaction for several".into()));
     }
+    let flow = messages.first().and_then(|message| message.flow);
+    if messages.iter().any(|message| message.flow != flow) {
+        return Err(Error::Request("the jobs of a batch have one flow; use a transaction for several".into()));
+    }
     let has_attributes = messages.iter().any(Publication::has_attributes);
     let (mut body, mut attributes) = (Vec::new(), Vec::new());
     for message in messages {
@@ -297,7 +324,7 @@ pub fn encode_batch(
         }
         append_to_batch(&mut body, message.value);
     }
-    append_batch(out, topic, level, BatchHead { id, count, priority, has_attributes }, &body)
+    append_batch(out, topic, level, BatchHead { id, count, priority, flow, has_attributes }, &body)
 }
 
 /// What the request line says of a batch.
@@ -305,6 +332,7 @@ pub(crate) struct BatchHead<'a> {
     pub(crate) id: Option<Id<'a>>,
     pub(crate) count: u32,
     pub(crate) priority: u32,
+    pub(crate) flow: Option<&'a str>,
     pub(crate) has_attributes: bool,
 }
 
@@ -312,7 +340,7 @@ pub(crate) fn append_batch(
     out: &mut Vec<u8>,
     topic: &str,
     level: Level,
-    BatchHead { id, count, priority, has_attributes }: BatchHead<'_>,
+    BatchHead { id, count, priority, flow, has_attributes }: BatchHead<'_>,
     body: &[u8],
 ) -> Result<(), Error> {
     begin(out, "PUBB", Some(topic))?;
@@ -321,6 +349,7 @@ pub(crate) fn append_batch(
     append_number(out, body.len() as u64);
     append_id(out, id);
     append_priority(out, priority);
+    append_flow(out, flow);
     if has_attributes {
         append_word(out, b"META");
     }

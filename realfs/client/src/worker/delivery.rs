@@ -85,6 +85,11 @@ impl Delivery {
         Position::new(self.partition, self.offset)
     }
 
+    /// The name of the flow to which it belongs, or whose follow-up it is.
+    pub fn flow(&self) -> Option<&str> {
+        self.headers.iter().find(|(name, _)| name == b"plimsoll-flow").and_then(|(_, flow)| str::from_utf8(flow).ok())
+    }
+
     /// Whether the worker no longer has this job, because of the queue's timeout or a lost lease. Its result is ignored
     /// then. The worker can't stop a handler, so one that may take long should ask this now and then, and return.
     pub fn should_stop(&self) -> bool {

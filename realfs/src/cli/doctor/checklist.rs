@@ -74,6 +74,7 @@ fn ask(mut client: Client, data: &Path, backups: Option<&Path>) -> Result<Checkl
         ("upgrades", upgrades(&version)),
     ];
     results.extend(metrics.of("schedules").next().map(|_| ("schedules", schedules(&metrics))));
+    results.extend(metrics.of("flows").next().map(|_| ("flows", flows(&metrics))));
     results.extend(metrics.of("pair").next().map(|status| ("pair", pair(status, &metrics))));
     Ok(Checklist::Checked(results.into_iter().map(|(name, result)| Item { name, result }).collect()))
 }
@@ -204,6 +205,13 @@ fn schedules(metrics: &Metrics) -> Result<String, String> {
         return Err("some can't run; see plimsoll schedule list".into());
     }
     Ok("all run at their times".into())
+}
+
+fn flows(metrics: &Metrics) -> Result<String, String> {
+    if ["failed", "late", "damaged"].iter().any(|name| metrics.number("flows", name) > Some(0)) {
+        return Err("some can't go on; see plimsoll flow list".into());
+    }
+    Ok("none has failed".into())
 }
 
 fn newest_backup(data: &Path, backups: Option<&Path>) -> Result<String, String> {

@@ -41,6 +41,7 @@ pub(super) fn producer(file: &File, template: &Publication<'_>, is_raw: bool) ->
     }
     let mut hash = Context::new(&SHA256);
     hash.update(&serde_json::to_vec(&(template.key, template.headers, is_raw))?);
+    hash.update(template.flow.unwrap_or_default().as_bytes());
     let bar = progress::begin("pub", Unit::Bytes, metadata.len());
     let mut reader = BufReader::with_capacity(1 << 20, file);
     while let chunk @ [_, ..] = reader.fill_buf()? {

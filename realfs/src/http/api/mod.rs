@@ -12,6 +12,7 @@ mod deliver;
 mod due;
 mod failed;
 mod fields;
+mod flows;
 mod follow;
 mod form;
 mod groups;
@@ -102,6 +103,12 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(schedules::list))
         .routes(routes!(schedules::show, schedules::set, schedules::alter, schedules::delete))
         .routes(routes!(schedules::run))
+        .routes(routes!(flows::list))
+        .routes(routes!(flows::show, flows::open, flows::delete))
+        .routes(routes!(flows::close))
+        .routes(routes!(flows::cancel))
+        .routes(routes!(flows::jobs))
+        .routes(routes!(flows::results))
         .routes(routes!(transaction::commit))
         .routes(routes!(kafka_transactions::list))
         .routes(routes!(kafka_transactions::abort))
@@ -125,7 +132,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
         scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
         jobs::DoneJobs, jobs::JobSteps, jobs::Progressed, jobs::Promoted, jobs::Rejected, jobs::Released, keys::KeyBacklogs,
-        schedules::ScheduleRun, schedules::Schedules,
+        schedules::ScheduleRun, schedules::Schedules, flows::Flows, flows::JobsOfFlow,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
         kafka_transactions::AbortedKafkaTransaction, kafka_transactions::KafkaTransactions,
     ))

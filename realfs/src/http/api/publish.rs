@@ -2,7 +2,7 @@
 
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
-use super::fields::{Priority, TimeMs, nulls};
+use super::fields::{Name, Priority, TimeMs, nulls};
 use super::level::{Level, Strict};
 use super::openapi::{Json, schema};
 use super::position::Position;
@@ -90,6 +90,10 @@ struct ToPublish {
     id: Option<String>,
     #[serde(default)]
     priority: Priority,
+    /// The flow to which the messages are added as jobs
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Name)]
+    flow: Option<Name>,
     #[schema(value_type = Vec<Message>, min_items = 1, required = false)]
     messages: Option<Vec<Object<Message>>>,
     // `Some(None)` is `null`: a value like any other, but beside `messages` it means that there is none.
@@ -214,7 +218,7 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<St
     request_body = inline(Publish)
 )]
 pub(super) async fn publish(call: Call) -> Result<Json<Published>, HttpError> {
-    call.refuse_in_query(&["level", "strict", "id", "priority", "key", "delay_ms", "at_ms"])?;
+    call.refuse_in_query(&["level", "strict", "id", "priority", "flow", "key", "delay_ms", "at_ms"])?;
     let EncodedPublish { level, count, requests, has_own_ids } = encode(&call)?;
     let refused = |index: usize, error: &Error| match has_own_ids {
         true => refusal_of_one(index, error),
@@ -248,13 +252,14 @@ struct EncodedPublish {
 fn encode(call: &Call) -> Result<EncodedPublish, HttpError> {
     let Object::<ToPublish>(mut request) = body::parse_with_messages(&call.request.body)?;
     let (level, id, priority) = (request.level, request.id.take(), request.priority);
-    let is_batch = request.messages.is_some();
+    let (flow, is_batch) = (request.flow.take(), request.messages.is_some());
+    let flow = flow.as_ref().map(|flow| flow.0.as_str());
     let messages = request.into_messages()?;
     let path = |index| if is_batch { format!("messages[{index}].") } else { String::new() };
     let nulls = Vec::from_iter(messages.iter().map(|message| message.nulls.for_client()));
     let mut jobs = Vec::with_capacity(messages.len());
     for (index, message) in messages.iter().enumerate() {
-        jobs.push(Publication { nulls: &nulls[index], priority: priority.0, ..message.job(|| path(index))? });
+        jobs.push(Publication { nulls: &nulls[index], priority: priority.0, flow, ..message.job(|| path(index))? });
     }
     let has_own_ids = jobs.iter().any(|job| job.id.is_some());
     let mut requests = vec![Vec::new(); if has_own_ids { jobs.len() } else { 1 }];

@@ -90,6 +90,10 @@ pub(super) struct PublishPart {
     at_ms: Option<AtMs>,
     #[serde(default)]
     priority: Priority,
+    /// The flow to which the message is added as a job
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Name)]
+    flow: Option<Name>,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -159,10 +163,12 @@ impl Part {
                 delay_ms,
                 at_ms,
                 priority,
+                flow,
             })) => {
                 let due = due(*delay_ms, *at_ms, || format!("parts[{index}].publish."))?;
                 let job = job(value, key.as_ref(), headers, *sent_ms, due).priority(priority.0);
-                transaction.publish(&topic.0, &client::Publication { nulls: &nulls.for_client(), ..job })
+                let flow = flow.as_ref().map(|flow| flow.0.as_str());
+                transaction.publish(&topic.0, &client::Publication { nulls: &nulls.for_client(), flow, ..job })
             }
             Part::Confirm(Object(ConfirmPart { topic, queue, positions, offsets, result })) => {
                 let offsets = offsets.as_ref().map(|offsets| Vec::from_iter(offsets.iter().map(|offset| offset.0)));
@@ -197,7 +203,7 @@ impl Part {
 /// Publish, acknowledge and confirm in several topics, all or nothing
 #[utoipa::path(post, path = "/v1/transactions", params(IdempotencyKey), request_body = ToCommit)]
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, HttpError> {
-    call.refuse_in_query(&["level", "strict", "id", "priority", "delay_ms", "at_ms"])?;
+    call.refuse_in_query(&["level", "strict", "id", "priority", "flow", "delay_ms", "at_ms"])?;
     let Object(Transaction { consumer, level, id, parts, .. }) = body::parse_with_messages(&call.request.body)?;
     // The client library would refuse them too, but until then they would take many times the memory of their text.
     if parts.len() > PARTS_MAX {

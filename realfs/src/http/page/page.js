@@ -1,10 +1,11 @@
 // Asks for /console.json again and again, and shows the view that the address names: the overview, #queues,
-// #schedules, #groups, #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>,
+// #flows, #schedules, #groups, #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>,
 // #group/<topic>/<name>, #job/<topic>/<name> or #kafka/<group>.
 // A list adds its search after a question mark.
 
 import { broker, isInternal, learn } from "./broker.js";
 import { byId } from "./dom.js";
+import { flowsView } from "./flows.js";
 import { bytes, many, unturned } from "./format.js";
 import { kafkaGroupView, orderedGroupView } from "./group.js";
 import { groupsView } from "./groups.js";
@@ -36,6 +37,7 @@ function place() {
 /** @param {string[]} parts */
 function viewAt([kind, first, second, third]) {
   if (kind === "queues") return queuesView();
+  if (kind === "flows") return flowsView();
   if (kind === "schedules") return schedulesView();
   if (kind === "groups") return groupsView();
   if (kind === "transactions") return transactionsView();
@@ -56,8 +58,9 @@ function open() {
   const isAboutGroups = ["groups", "group", "kafka"].includes(parts[0]);
   byId("to-queues").ariaCurrent = String(isAboutQueues);
   byId("to-groups").ariaCurrent = String(isAboutGroups);
+  byId("to-flows").ariaCurrent = String(parts[0] === "flows");
   byId("to-schedules").ariaCurrent = String(parts[0] === "schedules");
-  byId("to-topics").ariaCurrent = String(!isAboutQueues && !isAboutGroups && parts[0] !== "schedules");
+  byId("to-topics").ariaCurrent = String(!isAboutQueues && !isAboutGroups && !["flows", "schedules"].includes(parts[0]));
   view = viewAt(parts);
   document.title = unturned([...parts.slice(1, 3).reverse(), "Plimsoll"].join(" – "));
   byId("main").replaceChildren(...view.nodes.filter((node) => node !== null));

@@ -102,6 +102,20 @@ function* ofSchedules() {
   }
 }
 
+/** @returns {Generator<Problem>} */
+function* ofFlows() {
+  const { damaged, failed, late } = broker.status.flows ?? {}, where = "The flows";
+  if (damaged) yield { level: "bad", what: "Damaged", where, size: Infinity, text: "They can't be read, so none goes on: see plimsoll repair." };
+  if (failed) {
+    const text = `${many(failed, "follow-up waits", "follow-ups wait")} for a retry or a decision.`;
+    yield { level: "bad", what: "Failed flow", where, href: "#flows?state=failed", size: failed, text };
+  }
+  if (late) {
+    const text = `${many(late, "follow-up")} can't be published.`;
+    yield { level: "bad", what: "Late follow-up", where, href: "#flows?state=running", size: late, text };
+  }
+}
+
 /** The page of a group or a work queue. @param {Partial<Consumer>} group */
 export const groupAddress = ({ kafka, isQueue, topic = "", name = "" }) =>
   (kafka ? address("kafka", kafka.id) : address(isQueue ? "queue" : "group", topic, name));
@@ -218,6 +232,7 @@ export const problemsOf = (topic) => [
 export const allProblems = () => [
   ...ofBroker(),
   ...ofSchedules(),
+  ...ofFlows(),
   ...[...broker.topics.values()].flatMap((topic) => [...ofTopic(topic)]),
   ...broker.groups.flatMap(problemsOfGroup),
   ...broker.transactions.flatMap(problemsOfTransaction),

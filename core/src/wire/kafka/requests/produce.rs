@@ -240,8 +240,14 @@ async fn prepare(
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
     let (wants_safest, wants_append_time) = (target.wants_safest, rules.records.uses_append_time);
     let options = AppendOptions { wait_ms, error_if_new, wants_safest, wants_append_time, transactional_id };
-    let publish =
-        Publish { topic: None, level: target.level, id: id_in(bytes), priority: 0, content: Content::Batch(batch) };
+    let publish = Publish {
+        topic: None,
+        level: target.level,
+        id: id_in(bytes),
+        priority: 0,
+        flow: None,
+        content: Content::Batch(batch),
+    };
     Ok(command::Append { place, publish, options })
 }
 

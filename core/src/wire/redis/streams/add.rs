@@ -70,7 +70,11 @@ impl Add {
                 Content::message(attributes, &Nulls::NONE, value, None)
             }
         };
-        Ok(Add { publish: Publish { topic, level: Level::Durable, id: None, priority: 0, content }, trim, creates })
+        Ok(Add {
+            publish: Publish { topic, level: Level::Durable, id: None, priority: 0, flow: None, content },
+            trim,
+            creates,
+        })
     }
 
     #[inline]
