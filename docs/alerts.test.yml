@@ -197,6 +197,22 @@ tests:
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="PlimsollSchedulesLate"}', value: 1 }]
 
+  # A flow has failed, and becomes a day old after five minutes.
+  - interval: 1m
+    input_series:
+      - series: plimsoll_flows_failed{instance="a"}
+        values: 1x3 0x5
+      - series: plimsoll_flows_oldest_age_seconds{instance="a"}
+        values: 86100+60x9
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="PlimsollFlowsFailed"}', value: 1 }]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="PlimsollFlowOld"}', value: 1 }]
+
   # One certificate has two weeks and five minutes left, and the other broker has none.
   - interval: 1m
     input_series:

@@ -141,6 +141,19 @@ groups:
           summary: Schedule {{ $labels.schedule }} of topic {{ $labels.topic }} leaves out runs, because its last job is unfinished.
           action: See which job that is (plimsoll schedule list), and finish or cancel it.
 
+      - alert: PlimsollFlowsFailed
+        expr: plimsoll_flows_failed > 0 or plimsoll_flows_late > 0 or plimsoll_flows_damaged == 1
+        for: 2m
+        annotations:
+          summary: The follow-ups of some flows of the broker {{ $labels.instance }} will not come without help.
+          action: See why (plimsoll flow list).
+
+      - alert: PlimsollFlowOld
+        expr: plimsoll_flows_oldest_age_seconds > 86400
+        annotations:
+          summary: A flow of the broker {{ $labels.instance }} has not ended after a day.
+          action: See whether it is still open, or which jobs it waits for (plimsoll flow list).
+
       - alert: PlimsollTooManyConnections
         expr: increase(plimsoll_refused_total{code="TOO_MANY_CONNECTIONS"}[5m]) > 0
         annotations:

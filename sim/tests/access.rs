@@ -120,6 +120,38 @@ fn p14_who_has_not_signed_in_can_do_nothing() {
 }
 
 #[test]
+fn p14_p32_a_flow_has_the_rights_of_its_topics() {
+    let mut h = started(with([
+        user("owner", "secret", &[(Right::Publish, "next"), (Right::Publish, "t")]),
+        user("observer", "secret", &[(Right::Observe, "next"), (Right::Publish, "t")]),
+        user("stranger", "secret", &[(Right::Publish, "t"), (Right::Consume, "t")]),
+    ]));
+    let operator = h.connect_as("uid=0:1", Identity::Operator);
+    let [owner, observer, stranger] = ["owner", "observer", "stranger"].map(|name| signed_in(&mut h, name, "secret"));
+    let mut expect = |client, request: &str, start: &str| {
+        let reply = h.ask(client, format!("{request}\n").as_bytes());
+        assert!(reply.starts_with(start), "{request}: {reply}");
+    };
+    expect(operator, "CREATE @next", "CREATED");
+    expect(operator, "CREATE @t", "CREATED");
+    expect(operator, "OPEN @t q start keep-results-ms=60000", "OPENED");
+    expect(observer, "FLOW f open @next", "ERR DENIED");
+    expect(owner, "FLOW f open @next", "FLOW name=f");
+    expect(owner, "PUBN @t DURABLE 1 flow=f\nx", "OK 0");
+    for request in ["PUBN @t DURABLE 1 flow=f\nx", "FLOW f close", "FLOWCANCEL f", "FLOW f delete"] {
+        expect(observer, request, "ERR DENIED");
+        expect(stranger, request, "ERR NO_GROUP");
+    }
+    expect(observer, "FLOWS", "FLOW name=f");
+    expect(stranger, "FLOWS", "END 0");
+    expect(stranger, "RESERVE @t q 1 0 1000", "MSG 0");
+    expect(stranger, "CONFIRM @t q 0 result=private", "CONFIRMED 1");
+    expect(owner, "FLOWJOBS f results", "ERR DENIED");
+    expect(stranger, "FLOWJOBS f results", "ERR NO_GROUP");
+    expect(operator, "FLOWJOBS f results", "FLOWJOB topic=t");
+}
+
+#[test]
 fn without_users_everybody_may_do_everything() {
     let mut h = started(plain());
     let client = h.connect();

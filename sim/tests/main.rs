@@ -24,6 +24,7 @@ mod every_byte;
 mod explore;
 mod failures;
 mod flow_control;
+mod flows;
 mod flush;
 mod fuzz_kafka;
 mod fuzz_recovery;

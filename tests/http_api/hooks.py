@@ -56,9 +56,15 @@ RULES = [
     "give an id to each message",
     # Whether an id is in use depends on earlier requests.
     "has this id, and another key or value",
+    # So does what a flow takes.
+    "exists with another follow-up",
+    "open a flow with another name",
+    "which can remove a job",
+    "which can replace a job",
     # Only the broker knows its time zones, its cron patterns, and where a page of a list has ended.
     "is no time zone",
     "cron pattern",
+    "the cursor of a job",
     "take it from `next` of the previous answer",
 ]
 

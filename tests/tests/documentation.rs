@@ -157,6 +157,7 @@ pages_with_commands! {
     commands_of_copies: "docs/copies.md",
     commands_of_evidence: "docs/evidence.md",
     commands_of_export: "docs/export.md",
+    commands_of_flows: "docs/flows.md",
     commands_of_healing: "docs/healing.md",
     commands_of_how_to: "docs/how-to.md",
     commands_of_http: "docs/http.md",

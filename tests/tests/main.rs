@@ -15,6 +15,7 @@ mod documentation;
 mod export;
 mod failover;
 mod features;
+mod flows;
 mod frozen_copy;
 mod golden_format;
 mod groups;

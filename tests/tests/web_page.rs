@@ -3,6 +3,7 @@
 mod console;
 mod jobs;
 mod kafka_member;
+mod flows;
 mod schedules;
 mod transactions;
 

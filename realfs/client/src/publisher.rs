@@ -228,8 +228,13 @@ impl Publisher {
         let mut bytes = self.next_request()?;
         let id = self.next_id()?;
         let batch = self.batch.as_mut().expect("it has messages");
-        let head =
-            BatchHead { id: id.map(Id::Numbers), count: batch.count, priority: self.priority, flow: None, has_attributes: false };
+        let head = BatchHead {
+            id: id.map(Id::Numbers),
+            count: batch.count,
+            priority: self.priority,
+            flow: None,
+            has_attributes: false,
+        };
         append_batch(&mut bytes, &self.topic, self.level, head, &batch.body)?;
         let count = u64::from(std::mem::take(&mut batch.count));
         batch.body.clear();

@@ -132,7 +132,8 @@ fn open(args: &OpenArgs) -> Result<(), Failure> {
 fn close(CloseArgs { named, anyway }: &CloseArgs) -> Result<(), Failure> {
     let (mut client, name) = (named.connection.connect()?, &named.name);
     let flow = if *anyway { client.close_flow_anyway(name)? } else { client.close_flow(name)? };
-    let closed = if flow.was_changed { format!("closed flow {name}") } else { format!("flow {name} is closed already") };
+    let closed =
+        if flow.was_changed { format!("closed flow {name}") } else { format!("flow {name} is closed already") };
     let next = match (flow.state, flow.unfinished) {
         (FlowState::Failed, _) => "it has failed: see plimsoll flow show".to_owned(),
         (FlowState::Done, _) => format!("its follow-up is in {}", flow.topic),

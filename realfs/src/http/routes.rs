@@ -6,8 +6,8 @@ use super::lanes::Lane;
 use super::measures::{Detail, Measurement};
 use super::page_call::PageCall;
 use super::{
-    Gateway, api, body, browse, failed, jobs, kafka_groups, kafka_transactions, messages, operations, prometheus,
-    flows, queue, schedules, status, topics,
+    Gateway, api, body, browse, failed, flows, jobs, kafka_groups, kafka_transactions, messages, operations,
+    prometheus, queue, schedules, status, topics,
 };
 use axum::extract::State;
 use axum::routing::{MethodFilter, MethodRouter, any};

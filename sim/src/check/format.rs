@@ -12,6 +12,7 @@ use plimsoll_core::format::layout;
 pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
     access_is_listed(name, disk, durable)?;
     schedules_are_listed(name, disk, durable)?;
+    flows_are_listed(name, disk, durable)?;
     batches_are_listed(name, disk, durable)?;
     id_texts_are_listed(name, disk, durable)?;
     is_listed(name, disk, durable, "\"kafka-transactions\"", |frame| frame.transaction().is_some())
@@ -49,6 +50,13 @@ pub(crate) fn schedules_are_listed(name: &str, disk: &SimDisk, durable: Layer) -
         && StoredLog::new(Layer::Cache, layout::SCHEDULES).has_frame(disk, |_| true)
     {
         return broken("P1", format!("{name} has schedules, and does not list \"schedules\""));
+    }
+    Ok(())
+}
+
+pub(crate) fn flows_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
+    if !lists(disk, durable, "\"flows\"") && StoredLog::new(Layer::Cache, layout::FLOWS).has_frame(disk, |_| true) {
+        return broken("P1", format!("{name} has flows, and does not list \"flows\""));
     }
     Ok(())
 }

@@ -259,8 +259,12 @@ impl World {
     /// See `check/format.rs`.
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
         let has_transactions = !self.history.kafka.all.is_empty();
-        if self.has_schedule && place != self.machine.store_id() && self.damaged_format().is_none() {
+        let is_sound_directory = place != self.machine.store_id() && self.damaged_format().is_none();
+        if self.has_schedule && is_sound_directory {
             format::schedules_are_listed(&self.machine.name_of(place), self.machine.disk(place), Layer::Platter)?;
+        }
+        if self.has_keyed_queues && is_sound_directory {
+            format::flows_are_listed(&self.machine.name_of(place), self.machine.disk(place), Layer::Platter)?;
         }
         if (self.history.has_compression
             || has_transactions

@@ -11,6 +11,13 @@ impl World {
     /// It takes several heartbeats in the right order to move a partition.
     pub(super) fn members_go_on(&mut self) -> Flow {
         let scope = self.dice.scope.clone();
+        let is_empty = self.history.members.alive(self.history.now_ns).next().is_none();
+        if is_empty && self.dice.percent("a classic member comes first", 40) {
+            // Its first request only gets it an id.
+            for _ in 0..2 {
+                self.act_until_quiet(KAFKA, |actor| actor.consume_as_member())?;
+            }
+        }
         for turn in 0..self.dice.pick("turns", &[6, 12]) {
             self.dice.scope = format!("{scope}, turn {turn}");
             self.act_until_quiet(ALL_KAFKA[turn % ALL_KAFKA.len()], |actor| actor.consume_with_epoch())?;

@@ -13,7 +13,7 @@
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
 //! | ACLs, SCRAM users, a reader of `__consumer_offsets` | `provisioning.rs`, `administrators.rs`, `monitor.rs` |
 //! | limits of queues, schedules, priorities | `limits.rs`, `recurring.rs`, `priorities.rs` |
-//! | turns and debounce by key, results | `turns.rs`, `debounce.rs`, `results.rs`, `own_queue.rs` |
+//! | turns and debounce by key, results, flows | `turns.rs`, `debounce.rs`, `results.rs`, `flows.rs`, `own_queue.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
 //! | how some runs end | `review.rs`, `pressure.rs`, `detection.rs` |
@@ -35,6 +35,7 @@ mod direct;
 mod disks;
 mod effects;
 mod episodes;
+mod flows;
 mod frozen;
 mod groups;
 mod havoc;

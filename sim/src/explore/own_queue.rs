@@ -10,9 +10,9 @@ pub(super) const MARGIN_MS: u64 = 50;
 const LEASE_MS: u64 = 10_000;
 
 pub(super) struct OwnQueue {
-    topic: String,
+    pub(super) topic: String,
     partitions: usize,
-    worker: ConnectionId,
+    pub(super) worker: ConnectionId,
     /// The jobs that the worker has, the oldest first.
     held: VecDeque<HeldJob>,
     published: u64,
@@ -37,6 +37,16 @@ impl OwnQueue {
         self.held.front().map(|job| (job.value.clone(), job.position.clone()))
     }
 
+    /// The name of a partition's log.
+    pub(super) fn log(&self, partition: usize) -> String {
+        if self.partitions > 1 { format!("{}#{partition}", self.topic) } else { self.topic.clone() }
+    }
+
+    /// Takes the job that the worker has had for the longest. Returns its value and its position.
+    pub(super) fn take_oldest_held(&mut self) -> Option<(String, String)> {
+        self.held.pop_front().map(|job| (job.value, job.position))
+    }
+
     pub(super) fn give_up(&mut self) {
         self.is_given_up = true;
     }
@@ -48,7 +58,18 @@ impl World {
         &mut self,
         partitions: usize,
         settings: &str,
+        round: impl FnMut(&mut World, &mut OwnQueue) -> Flow,
+    ) -> Flow {
+        self.with_own_queue_and_end(partitions, settings, round, |_, _| Ok(()))
+    }
+
+    /// The same, and `end` follows the deletion, even if the episode was given up.
+    pub(super) fn with_own_queue_and_end(
+        &mut self,
+        partitions: usize,
+        settings: &str,
         mut round: impl FnMut(&mut World, &mut OwnQueue) -> Flow,
+        end: impl FnOnce(&mut World, &mut OwnQueue) -> Flow,
     ) -> Flow {
         self.without_other_faults(|world| {
             world.make_room_for_ending();
@@ -70,6 +91,7 @@ impl World {
             for suffix in ["", ".results"] {
                 world.command(queue.worker, &format!("DELETE @{}{suffix}", queue.topic))?;
             }
+            end(world, &mut queue)?;
             world.machine.disconnect(queue.worker);
             Ok(())
         })
@@ -83,7 +105,7 @@ impl World {
     /// Publishes a job of this key, and returns its value.
     pub(super) fn publish_own(&mut self, queue: &mut OwnQueue, partition: usize, key: char) -> Flow<Option<String>> {
         queue.published += 1;
-        let log = if queue.partitions > 1 { format!("{}#{partition}", queue.topic) } else { queue.topic.clone() };
+        let log = queue.log(partition);
         let value = format!("{key}{}", queue.published);
         let reply = self.ask_own(queue, &format!("PUBN @{log} DEFAULT {} key={key}\n{value}", value.len()))?;
         Ok(reply.map(|_| value))
@@ -101,7 +123,13 @@ impl World {
     /// Sends a request as [`World::end_own`] does, and loses power after so many steps of it.
     pub(super) fn crash_during(&mut self, queue: &mut OwnQueue, verb: &str, words: &str, steps: u64) -> Flow {
         let Some(HeldJob { position, .. }) = queue.held.front() else { return Ok(()) };
-        self.machine.send(queue.worker, &format!("{verb} @{} q {position} {words}\n", queue.topic));
+        let request = format!("{verb} @{} q {position} {words}", queue.topic);
+        self.crash_during_request(queue, &request, steps)
+    }
+
+    /// Sends any request, and loses power after so many steps.
+    pub(super) fn crash_during_request(&mut self, queue: &mut OwnQueue, request: &str, steps: u64) -> Flow {
+        self.machine.send(queue.worker, &format!("{request}\n"));
         self.observe()?;
         let last = self.trace.steps + steps;
         self.run_until(1, |world| world.trace.steps >= last)?;
@@ -144,7 +172,7 @@ impl World {
     }
 
     /// `None`: the episode is given up.
-    fn ask_own(&mut self, queue: &mut OwnQueue, request: &str) -> Flow<Option<String>> {
+    pub(super) fn ask_own(&mut self, queue: &mut OwnQueue, request: &str) -> Flow<Option<String>> {
         if queue.is_given_up {
             return Ok(None);
         }

@@ -88,6 +88,7 @@ const INCIDENTS: &[Incident] = &[
     incident("keys take turns", |it| if it.has_keyed_queues { 10 } else { 0 }, World::keys_take_turns),
     incident("jobs are debounced", |it| if it.has_keyed_queues { 10 } else { 0 }, World::jobs_are_debounced),
     incident("jobs have results", |it| if it.has_keyed_queues { 10 } else { 0 }, World::jobs_have_results),
+    incident("jobs form a flow", |it| if it.has_keyed_queues { 15 } else { 0 }, World::jobs_form_flow),
 ];
 
 impl World {

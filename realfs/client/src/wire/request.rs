@@ -236,7 +236,8 @@ pub fn encode_publish(out: &mut Vec<u8>, topic: &str, level: Level, message: &Pu
     let value = message.value;
     // The broker would take the space for a separator, and the carriage return for a part of the line end.
     let loses_an_end = value.first() == Some(&b' ') || value.last() == Some(&b'\r');
-    let is_only_a_value = !message.has_attributes() && message.id.is_none() && message.priority == 0 && message.flow.is_none();
+    let is_only_a_value =
+        !message.has_attributes() && message.id.is_none() && message.priority == 0 && message.flow.is_none();
     if is_only_a_value && !value.is_empty() && !loses_an_end && memchr(b'\n', value).is_none() {
         begin(out, "PUB", Some(topic))?;
         append_word(out, level.as_str().as_bytes());

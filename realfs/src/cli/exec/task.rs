@@ -2,6 +2,7 @@
 
 use super::super::positions::MessageName;
 use plimsoll_client::{Message, Position};
+use plimsoll_core::format::flow;
 use rustix::fs::{MemfdFlags, memfd_create};
 use rustix::process::{Resource, getrlimit};
 use std::borrow::Cow;
@@ -17,6 +18,7 @@ const VARIABLE_BYTES_MAX: usize = 128 << 10;
 /// Room for what the shell and the command add when they start other programs.
 const RESERVE_BYTES: usize = 64 << 10;
 const ID: &str = "PLIMSOLL_ID";
+const FLOW: &str = "PLIMSOLL_FLOW";
 
 /// A message for which a command is run, or that is posted to a web application.
 pub(crate) struct Task {
@@ -65,15 +67,17 @@ impl Task {
         ]
     }
 
-    /// The variables for the id, the key and the headers.
+    /// The variables for the id, the flow, the key and the headers.
     fn metadata(&self) -> impl Iterator<Item = (String, &[u8])> {
         let id = self.id.as_ref().map(|id| (ID.to_owned(), id.as_bytes()));
+        let flow = self.headers.iter().find(|(name, _)| name == flow::NAME_HEADER.as_bytes());
+        let flow = flow.map(|(_, name)| (FLOW.to_owned(), &name[..]));
         let key = self.key.as_deref().map(|key| ("PLIMSOLL_KEY".to_owned(), key));
         let headers = self.headers.iter().map(|(name, value)| {
             let name = String::from_utf8_lossy(name).replace(|c: char| !c.is_ascii_alphanumeric(), "_");
             (format!("PLIMSOLL_HEADER_{name}"), &value[..])
         });
-        id.into_iter().chain(key).chain(headers)
+        id.into_iter().chain(flow).chain(key).chain(headers)
     }
 
     /// The value in a file. With a pipe we would have to wait until the command reads it.
@@ -96,8 +100,8 @@ impl Task {
                 None => command.env_remove(name),
             };
         }
-        // A worker that another one's command has started must not pass on that job's id.
-        command.env_remove(ID);
+        // A worker that another one's command has started must not pass on that job's id or flow.
+        command.env_remove(ID).env_remove(FLOW);
         let mut room = room(command);
         let mut omitted = Vec::new();
         for (name, value) in self.metadata() {

@@ -109,7 +109,7 @@ pub(super) fn show(ShowArgs { named, wait }: &ShowArgs) -> Result<i32, Failure> 
     Ok(match wait.map(|_| flow.state) {
         None | Some(FlowState::Done) => 0,
         Some(FlowState::Open | FlowState::Running) => exit::UNKNOWN,
-        Some(_) => 1,
+        Some(_) => exit::REFUSED,
     })
 }
 

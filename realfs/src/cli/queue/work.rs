@@ -39,7 +39,7 @@ Examples:
 
 The command is run by `sh -c`, with the message on its standard input, and PLIMSOLL_TOPIC, PLIMSOLL_GROUP, PLIMSOLL_OFFSET, \
 PLIMSOLL_PARTITION, PLIMSOLL_POSITION (the name of the job, such as 2:17), \
-PLIMSOLL_DELIVERIES, PLIMSOLL_TIME_MS, PLIMSOLL_ID, PLIMSOLL_KEY and for each header PLIMSOLL_HEADER_<name> \
+PLIMSOLL_DELIVERIES, PLIMSOLL_TIME_MS, PLIMSOLL_ID, PLIMSOLL_FLOW, PLIMSOLL_KEY and for each header PLIMSOLL_HEADER_<name> \
 (with _ for . and -) in its environment. \
 A key or header that has a zero byte or does not fit (128 KiB each) is left out with a warning; \
 PLIMSOLL_OMITTED counts them.

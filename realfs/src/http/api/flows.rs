@@ -34,7 +34,7 @@ struct OpenFlow {
     queues: Vec<Name>,
 }
 
-fn answer<T>(value: impl Serialize) -> Json<T> {
+fn answer<T: Serialize>(value: impl Serialize) -> Json<T> {
     Json::serialized(format!("{}\n", serde_json::json!(value)).into())
 }
 
@@ -194,7 +194,8 @@ async fn list_jobs(
     if let Some(last) = page.last()
         && !client.flow_jobs(name, without_results, Some(&last.cursor)).await?.is_empty()
     {
-        next = Some(format!("{ROOT}flows/{}/{address}after={}", utf8_percent_encode(name, NON_ALPHANUMERIC), last.cursor));
+        next =
+            Some(format!("{ROOT}flows/{}/{address}after={}", utf8_percent_encode(name, NON_ALPHANUMERIC), last.cursor));
     }
     Ok(answer(JobsOfFlow { jobs: page.iter().map(ShownFlowJob::of).collect(), next }))
 }

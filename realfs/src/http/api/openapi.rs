@@ -98,9 +98,13 @@ pub(super) fn complete(mut document: OpenApi) -> OpenApi {
             }
         }
     }
-    for (name, description) in
-        [("topic", "The topic"), ("group", "The group"), ("queue", "The work queue"), ("schedule", "The schedule"), ("flow", "The flow")]
-    {
+    for (name, description) in [
+        ("topic", "The topic"),
+        ("group", "The group"),
+        ("queue", "The work queue"),
+        ("schedule", "The schedule"),
+        ("flow", "The flow"),
+    ] {
         let parameter = ParameterBuilder::new()
             .name(name)
             .parameter_in(ParameterIn::Path)
@@ -114,7 +118,8 @@ pub(super) fn complete(mut document: OpenApi) -> OpenApi {
     }
     // A PUT of a topic or a queue needs no body. utoipa's way to say that, `Option<T>`, would also allow the body
     // `null`, which is refused.
-    let paths = document.paths.paths.iter_mut().filter(|(path, _)| !path.ends_with("{schedule}") && !path.ends_with("{flow}"));
+    let paths =
+        document.paths.paths.iter_mut().filter(|(path, _)| !path.ends_with("{schedule}") && !path.ends_with("{flow}"));
     for put in paths.filter_map(|(_, item)| item.put.as_mut()) {
         if let Some(RefOr::T(body)) = &mut put.request_body {
             body.required = Some(Required::False);

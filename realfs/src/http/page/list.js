@@ -41,10 +41,11 @@ function writeAddress(filter, ignoresCase) {
  *   Gets some rows, and where the next ones are. `from` is such a place, or undefined for the first page.
  * @param {import("./dom.js").Column<T>[]} list.columns
  * @param {string} list.empty What to say if there are no rows and nothing is searched for.
+ * @param {boolean} [list.hasKeys] Whether the rows can be searched by their keys.
  * @param {(Node | null)[]} [list.fields] More fields than the key and the text.
  * @param {(filter: Filter, ignoresCase: boolean) => Node[]} [list.actions] Buttons for all rows that the filter finds.
  */
-export function pagedList({ load, columns, empty, fields = [], actions = () => [] }) {
+export function pagedList({ load, columns, empty, hasKeys = true, fields = [], actions = () => [] }) {
   const result = el("div"), told = el("span", { class: "soft", role: "status" }), buttons = el("span", { class: "actions" });
   /** @type {Filter} */
   let filter = {};
@@ -62,7 +63,7 @@ export function pagedList({ load, columns, empty, fields = [], actions = () => [
     turn([undefined]);
   }
   const search = form(submit,
-    field("With text", "text", { type: "search" }), field("With key", "key", { type: "search" }), fields,
+    field("With text", "text", { type: "search" }), hasKeys ? field("With key", "key", { type: "search" }) : null, fields,
     el("label", { class: "inline" }, ignoresCase, "Ignore case"),
     el("button", { type: "submit" }, "Search"), stop, told, buttons);
   for (const [name, value] of new URLSearchParams(location.hash.split("?")[1])) {
