@@ -99,7 +99,7 @@ fn p32_a_job_adds_more_in_another_topic() {
 
 #[test]
 fn p32_a_failed_job_is_named_and_its_retry_lets_the_flow_go_on() {
-    for retry in ["RETRY @t q all", "REDRIVE @t.dead 0"] {
+    for retry in ["RETRY @t q all", "REDRIVE @t 0"] {
         let mut shop = with_flow("", "", "a");
         shop.expect("FLOW f close", " state=running ");
         shop.reserve(1);
@@ -107,7 +107,7 @@ fn p32_a_failed_job_is_named_and_its_retry_lets_the_flow_go_on() {
         shop.restart();
         assert_flow(&mut shop, "failed", [0, 0, 1]);
         shop.expect("FLOW f show", " failedTopic=t failedJob=0:0 failedQueue=q failedState=dead-letter");
-        assert!(!shop.ask(retry).starts_with("ERR"));
+        shop.expect(retry, " 1\n");
         shop.restart();
         assert_flow(&mut shop, "running", [1, 0, 0]);
         assert_eq!(shop.reserve(1), "a");
@@ -236,8 +236,9 @@ fn p11_p32_jobs_are_confirmed_on_a_full_disk_and_the_follow_up_comes_when_there_
 fn p13_p32_a_large_flow_is_listed_in_parts_and_forgotten_after_a_week() {
     const JOBS: usize = 3_000;
     let mut shop = with_flow("", "", "");
-    let batch = format!("PUBB @t DURABLE {JOBS} {} flow=f\n{}", 5 * JOBS, "\0\0\0\x01x".repeat(JOBS));
-    shop.expect(&batch, "OK ");
+    for _ in 0..JOBS / 1_000 {
+        shop.expect(&format!("PUBB @t DURABLE 1000 5000 flow=f\n{}", "\0\0\0\x01x".repeat(1_000)), "OK ");
+    }
     shop.expect("FLOW f close", &format!(" unfinished={JOBS} "));
     for first in (0..JOBS).step_by(500) {
         shop.reserve(500);

@@ -49,6 +49,7 @@ fn publish(client: &mut Client, topic: &str, number: usize, job: &Job) {
     let id = format!("job {number}");
     // Without `..`, so that this does not compile until it sets a new field too.
     let message = Publication {
+        flow: None,
         value: job.value.as_deref().unwrap_or_default(),
         key: job.key.as_deref(),
         headers: &Vec::from_iter(headers),

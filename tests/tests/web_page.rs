@@ -1,9 +1,9 @@
 //! The web page, used in a browser as a person uses it, and attacked as another web site would.
 
 mod console;
+mod flows;
 mod jobs;
 mod kafka_member;
-mod flows;
 mod schedules;
 mod transactions;
 
