@@ -226,3 +226,24 @@ fn p10_a_failed_force_of_the_commit_log_halts() {
     assert!(h.ask(clients[0], tx("PUB @t0 DURABLE x\n").as_bytes()).starts_with("ERR HALTED "));
     assert_eq!(h.disk.file("topics/t0/log/00000000000000000000.log"), Some(&[][..]));
 }
+
+#[test]
+fn transactions_and_publishes_that_come_together_share_their_writes_and_one_force() {
+    let (mut h, clients) = with_topics(config(), 2);
+    for _ in 0..3 {
+        publish_together(&mut h, &clients, "shared");
+    }
+    let forces = metric(&mut h, "commit_log_forces_total");
+    let writes = std::rc::Rc::new(std::cell::Cell::new(0));
+    let counted = writes.clone();
+    h.hold(move |effect, path| {
+        counted.set(counted.get() + u32::from(is_log_write(effect, path) && path.contains("/t0/")));
+        false
+    });
+    h.post(clients[0], tx("PUB @t0 DURABLE part\n").repeat(10).as_bytes());
+    h.post(clients[1], b"PUB @t1 DURABLE alone\n");
+    h.run();
+    assert_eq!(replies_of(&mut h, &clients).concat().matches("DURABLE").count(), 11);
+    assert_eq!(metric(&mut h, "commit_log_forces_total"), forces + 1);
+    assert!(writes.get() <= 2, "{} writes", writes.get());
+}

@@ -185,6 +185,34 @@ fn p32_a_cancelled_flow_has_no_follow_up_and_its_waiting_jobs_do_not_run() {
 }
 
 #[test]
+fn p32_a_job_that_was_running_when_its_flow_was_cancelled_is_not_retried() {
+    let mut shop = with_flow("retry-ms=1000", "", "a");
+    shop.reserve(1);
+    shop.expect("FLOWCANCEL f", " state=cancelled ");
+    shop.expect("ABORT @t q 0", "ABORTED");
+    shop.h.advance_ms(500);
+    assert_flow(&mut shop, "cancelled", [0, 0, 1]);
+    shop.h.advance_ms(5_000);
+    assert_eq!(shop.reserve(1), "");
+    shop.publish_to("t", "a", "id=a");
+    assert_eq!(shop.reserve(1), "a");
+}
+
+#[test]
+fn p32_a_flow_stays_until_its_follow_up_has_run() {
+    let mut shop = with_flow("", "", "");
+    shop.expect("OPEN @next r start", "OPENED");
+    shop.expect("FLOW f close", " state=running ");
+    assert_flow(&mut shop, "done", [0, 0, 0]);
+    shop.h.step_wall_ms(8 * 86_400_000);
+    shop.h.advance_ms(60_000);
+    shop.expect("RESERVE @next r 1 0 1000", "MSG 0 zip");
+    shop.expect("FLOW f delete", "ERR GROUP_BUSY");
+    shop.expect("CONFIRM @next r 0", "CONFIRMED 1");
+    shop.expect("FLOW f delete", " changed=yes");
+}
+
+#[test]
 fn p32_a_job_whose_end_would_mean_nothing_is_refused() {
     let mut shop = with_flow("", "", "");
     for request in ["CREATE @none", "CREATE @quiet", "OPEN @quiet q start debounce-ms=5", "OPEN @t other start"] {

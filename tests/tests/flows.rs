@@ -51,6 +51,9 @@ fn p32_a_command_adds_to_its_flow_and_the_follow_up_reads_the_results() {
     shop.says("pub @pages --flow book index");
     assert!(shop.says("flow close book").contains("waits for 1 job"));
     assert_eq!(shop.exit_code("flow show book --wait 50ms"), 7);
+    shop.says("queue pause q @pages");
+    assert!(shop.says("flow show book").contains("job 0:0 of pages is ready (the queue is paused)"));
+    shop.says("queue resume q @pages");
     let publish = format!("'{}' pub @pages --address {}", binary().display(), shop.broker.address());
     shop.work(&format!(
         r#"page=$(cat); [ "$page" = index ] && seq 2 | {publish} --flow "$PLIMSOLL_FLOW" >/dev/null; echo "p$page""#
@@ -72,8 +75,8 @@ fn p32_a_failed_flow_names_its_job_and_goes_on_after_a_retry() {
     shop.work("false");
     assert_eq!(shop.exit_code("flow show book --wait 60s"), 1);
     assert!(shop.says("flow show book").contains("job 0:0 of pages has failed in work queue q: dead-letter"));
-    wait_until("a dead letter", || shop.says("queue failed q @pages").contains("one"));
-    shop.says("queue retry q @pages --all");
+    wait_until("a dead letter", || shop.says("flow show book").contains("to go on: plimsoll queue retry q @pages 0:0"));
+    shop.says("queue retry q @pages 0:0");
     shop.work("true");
     assert_eq!(shop.exit_code("flow show book --wait 60s"), 0);
 }

@@ -83,6 +83,12 @@ struct PendingRecord {
     reply: Option<(ReplyAt, Option<Level>, Instant)>,
 }
 
+impl PendingRecord {
+    fn has_same_logs(&self, other: &PendingRecord) -> bool {
+        self.logs.iter().map(|(key, _)| key).eq(other.logs.iter().map(|(key, _)| key))
+    }
+}
+
 /// What the metrics show of the commit log.
 #[derive(Clone, Copy)]
 pub(crate) struct CommitLogStatus {
@@ -258,10 +264,14 @@ impl CommitLog {
     /// snapshot sees a part of a transaction without the others.
     pub(crate) fn durable_moved(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         let durable = self.log.as_ref().expect("it has a watermark").durable();
-        while let Some(record) = self.records.pop_front_if(|record| record.offset < durable) {
+        while let Some(mut record) = self.records.pop_front_if(|record| record.offset < durable) {
             let is_barred = self.barred.front().is_some_and(|(first, _)| *first <= record.offset);
             assert!(!is_barred, "a transaction is durable only after the messages before its parts (P21)");
             self.checkpoints.durable(record.bytes);
+            // If the marks of a row of transactions move at once, their parts share a write.
+            if self.records.front().is_some_and(|next| next.offset < durable && next.has_same_logs(&record)) {
+                record.logs.clear();
+            }
             for (key, end) in record.logs {
                 partitions.get_mut(key.partition).into_iter().for_each(|it| it.committed(cx, key, end));
             }

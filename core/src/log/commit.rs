@@ -422,7 +422,7 @@ impl Log {
         let wake_ns = if self.shares(sharing) {
             self.pump_shared(sharing)
         } else {
-            self.emit_batches(true);
+            self.emit_batches(!self.awaits_round(sharing));
             self.emit_force(sharing)
         };
         let repair = self.begin_repair();
@@ -435,6 +435,13 @@ impl Log {
             && (!self.space.full || self.retention.rolls);
         self.update_memory_usage();
         PumpResult { wake_ns, roll, repair }
+    }
+
+    /// Whether this is the commit log, and no round has asked for what it has queued. If it wrote the transactions
+    /// first, the round's own record would wait for that write, and miss the force.
+    fn awaits_round(&self, sharing: &Sharing) -> bool {
+        let GroupCommitState { requested_durable, emitted, flush_now, .. } = self.commit;
+        sharing.is_commit_log(self.key()) && !flush_now && requested_durable < Some(emitted) && self.roll == Roll::No
     }
 
     /// Whether the commit log takes the place of the next force.

@@ -15,6 +15,9 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+/// An error names so many queues.
+const QUEUES_NAMED: usize = 5;
+
 /// A work queue with jobs of flows.
 pub(crate) struct FlowQueue<'a> {
     queue: &'a mut Queue,
@@ -61,6 +64,16 @@ impl Partitions {
         }
         let queue = queues.named(&folder).filter(|queue| queue.id() == id).ok_or(QueueAbsence::Deleted)?;
         Ok(FlowQueue { queue, topic })
+    }
+
+    /// Cancels those of these jobs that wait in this queue. They are in order.
+    pub(crate) fn cancel_waiting_jobs(&mut self, cx: &mut Context, place: &QueuePlace, jobs: &[JobKey]) {
+        let Some(first) = jobs.first() else { return };
+        let Ok(FlowQueue { queue, topic }) = self.flow_queue(place, first.queue_id) else { return };
+        let cancelled = queue.cancel_waiting(cx, topic, jobs.iter().map(|job| Offset(job.offset)).collect());
+        let (journal, end) = (queue.key(), queue.log().next());
+        let partition = self.get_mut(journal.partition).expect("it has the queue");
+        partition.note_cancelled_ids(journal, end, &Vec::from_iter(cancelled.iter().map(|job| job.0)));
     }
 
     /// The id of the work queue with this journal.
@@ -111,8 +124,9 @@ impl Partition {
             ),
             [queue] => return Ok(self.id_and_place(queue)),
             _ => {
-                let advice = "open the flow with the name of the one that counts (--queue)";
-                (Code::BadRequest, format!("topic {topic} has several work queues; {advice}"))
+                let all = Vec::from_iter(self.queues.by_name().take(QUEUES_NAMED).map(Queue::full_name)).join(", ");
+                let advice = "cancel and delete the flow, and open it with exactly one of them (--queue)";
+                (Code::BadRequest, format!("topic {topic} has several work queues ({all}); {advice}"))
             }
         };
         Err(RequestError::new(code, format!("no job was added to the flow, because {problem}")))

@@ -107,17 +107,20 @@ impl Partition {
     pub(super) fn cancel(&mut self, cx: &mut Context, op: &Operation, queue: &str, jobs: &[u64]) -> HandlerResult {
         let (queue, topic) = self.queue(queue)?;
         let outcome = queue.cancel(cx, topic, op, jobs.iter().copied().map(Offset).collect())?;
-        if !matches!(outcome, HandlerOutcome::Pending) {
-            return Ok(outcome);
+        if matches!(outcome, HandlerOutcome::Pending) {
+            let (journal, end) = (queue.key(), queue.log().next());
+            self.note_cancelled_ids(journal, end, jobs);
         }
-        let mut publishes = Vec::from_iter(jobs.iter().flat_map(|job| topic.log.text_ids_within(*job..*job + 1)));
-        publishes.dedup();
-        if publishes.is_empty() {
-            return Ok(outcome);
-        }
-        let cancellation = UnforcedCancellation { journal: queue.key(), end: queue.log().next(), publishes };
-        self.cancelled_ids.unforced.push(cancellation);
         Ok(outcome)
+    }
+
+    /// This journal has the cancellation of these jobs below `end`.
+    pub(super) fn note_cancelled_ids(&mut self, journal: LogKey, end: Offset, jobs: &[u64]) {
+        let mut publishes = Vec::from_iter(jobs.iter().flat_map(|job| self.log().text_ids_within(*job..*job + 1)));
+        publishes.dedup();
+        if !publishes.is_empty() {
+            self.cancelled_ids.unforced.push(UnforcedCancellation { journal, end, publishes });
+        }
     }
 
     /// Frees the ids that have become free since the last call.

@@ -86,7 +86,7 @@ struct OpenArgs {
 struct CloseArgs {
     #[command(flatten)]
     named: Named,
-    /// Don't wait for the retries of jobs that have failed
+    /// Don't wait for the retries of jobs that have failed, or that fail later
     #[arg(long)]
     anyway: bool,
 }
@@ -136,6 +136,9 @@ fn close(CloseArgs { named, anyway }: &CloseArgs) -> Result<(), Failure> {
         if flow.was_changed { format!("closed flow {name}") } else { format!("flow {name} is closed already") };
     let next = match (flow.state, flow.unfinished) {
         (FlowState::Failed, _) => "it has failed: see plimsoll flow show".to_owned(),
+        _ if flow.unfinished + flow.done + flow.failed == 0 => {
+            format!("it has no jobs, so its follow-up goes to {} at once", flow.topic)
+        }
         (FlowState::Done, _) => format!("its follow-up is in {}", flow.topic),
         (_, 0) => format!("no job is unfinished, so its follow-up goes to {} now", flow.topic),
         (_, 1) => "its follow-up waits for 1 job".to_owned(),
@@ -146,7 +149,13 @@ fn close(CloseArgs { named, anyway }: &CloseArgs) -> Result<(), Failure> {
 
 fn cancel(named: &Named) -> Result<(), Failure> {
     let flow = named.connection.connect()?.cancel_flow(&named.name)?;
-    named.tell(&flow, format!("flow {} is cancelled, with its waiting jobs; those that are running go on", flow.name))
+    named.tell(
+        &flow,
+        format!(
+            "flow {} is cancelled, with its waiting jobs; those that are running go on, and are not retried",
+            flow.name
+        ),
+    )
 }
 
 fn delete(named: &Named) -> Result<(), Failure> {

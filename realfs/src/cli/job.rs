@@ -254,7 +254,7 @@ fn search(client: &mut Client, topic: &str, logs: Vec<Log>, requested: JobSearch
     Ok(found)
 }
 
-fn details(step: &JobStep) -> String {
+pub(super) fn details(step: &JobStep) -> String {
     let mut parts = Vec::new();
     match step.state {
         JobState::Scheduled => parts.extend(step.at_ms.map(|at_ms| format!("due at {}", time::show(at_ms)))),

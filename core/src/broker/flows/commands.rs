@@ -75,7 +75,7 @@ impl FlowKeeping<'_> {
         }
         if self.flows.table.named(name).is_some() {
             let message = format!(
-                "flow {} exists with another follow-up or other settings; use another name, or delete that flow",
+                "flow {} exists with another follow-up or other settings; use another name, or cancel and delete that flow",
                 unescape(name)
             );
             return Err(RequestError::new(ErrorKind::OtherSettings, message).into());
@@ -158,6 +158,13 @@ impl FlowKeeping<'_> {
     fn delete(&mut self, op: &Operation, name: &str, flow: &Flow) -> CommandResult {
         if !flow.stage.has_ended() {
             let message = format!("flow {} has not ended, so it was not deleted; cancel it first", unescape(name));
+            return Err(RequestError::new(Code::GroupBusy, message).into());
+        }
+        if self.is_follow_up_unfinished(flow) {
+            let message = format!(
+                "the follow-up of flow {} is unfinished and may need it; delete the flow when that job has ended",
+                unescape(name)
+            );
             return Err(RequestError::new(Code::GroupBusy, message).into());
         }
         let (view, log) = (self.view(op, flow.number), self.log());

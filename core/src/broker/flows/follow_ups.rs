@@ -121,7 +121,7 @@ impl FlowKeeping<'_> {
     }
 
     /// Such a follow-up may still want to read the results.
-    fn is_follow_up_unfinished(&mut self, flow: &Flow) -> bool {
+    pub(super) fn is_follow_up_unfinished(&mut self, flow: &Flow) -> bool {
         let FlowStage::Done { partition: index, offset } = flow.stage else { return false };
         let place = TopicPartition { topic: flow.definition.topic.as_str().into(), index };
         self.partitions.at(&place).is_ok_and(|partition| partition.queue_that_owes(Offset(offset)).is_some())

@@ -153,6 +153,8 @@ impl FlowKeeping<'_> {
         };
         let end = queue.as_ref().map_or(u64::MAX, |queue| queue.untouched_from());
         let (mut failed, mut finished, mut next) = (Vec::new(), Vec::new(), next_queue);
+        // These were running when their flow was cancelled, and must not be retried.
+        let mut unwanted = Vec::new();
         for job in table.watched_from(first).take_while(|job| job.queue_id == queue_id && job.offset < end) {
             if job != first && (*left == 0 || finished.len() as u64 >= self.cx.io.scaled(READ_AT_ONCE)) {
                 next = Some(job);
@@ -163,12 +165,14 @@ impl FlowKeeping<'_> {
             match queue.as_ref().map_or(FlowJobOutcome::Failed(FlowJobState::QueueDeleted), |it| it.outcome_of(job)) {
                 FlowJobOutcome::Failed(end) => failed.push((job, end)),
                 FlowJobOutcome::Finished if table.is_unfinished(job) => finished.push(job),
+                FlowJobOutcome::NoneYet if table.is_in_cancelled_flow(job) => unwanted.push(job),
                 FlowJobOutcome::Finished | FlowJobOutcome::NoneYet => {}
             }
         }
         if let Some(log) = queue.filter(|_| !finished.is_empty()).map(|queue| queue.topic_log().clone()) {
-            self.read_jobs(log, place, finished);
+            self.read_jobs(log, place.clone(), finished);
         }
+        self.partitions.cancel_waiting_jobs(self.cx, &place, &unwanted);
         for (job, end) in failed {
             self.end_job(job, end);
         }

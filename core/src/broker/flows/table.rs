@@ -3,7 +3,7 @@
 use crate::api::FlowState;
 use crate::budget::account::Reservation;
 use crate::budget::memory::{Memory, MemoryCategory};
-use crate::format::flow::{Flow, FlowDefinition, FlowJobState, JobKey, Page, PageKey, QueuePlace};
+use crate::format::flow::{Flow, FlowDefinition, FlowJobState, FlowStage, JobKey, Page, PageKey, QueuePlace};
 use crate::ordered::{OrderedMap, OrderedSet};
 use crate::units::Offset;
 use alloc::boxed::Box;
@@ -272,6 +272,11 @@ impl FlowTable {
 
     pub(super) fn is_unfinished(&self, job: JobKey) -> bool {
         self.page_of_watched(job).is_some_and(|page| page.jobs[job.slot()] == Some(FlowJobState::Unfinished))
+    }
+
+    pub(super) fn is_in_cancelled_flow(&self, job: JobKey) -> bool {
+        let entry = self.watched.get(&job).and_then(|number| self.get(*number));
+        entry.is_some_and(|entry| entry.stored.stage == FlowStage::Cancelled)
     }
 
     /// Notes the end of a job, if it is an unfinished job of a flow. Returns the number of that flow.

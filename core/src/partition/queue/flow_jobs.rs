@@ -4,6 +4,7 @@
 use super::{Queue, dead_letters};
 use crate::context::Context;
 use crate::format::flow::FlowJobState;
+use crate::log::admit::{BROKER, JournalAppend};
 use crate::ordered::OrderedMap;
 use crate::partition::topic::PartitionState;
 use crate::units::Offset;
@@ -76,6 +77,24 @@ impl Queue {
         }
         cx.recount_soon(topic.id());
         topic.log.check_retention(cx);
+    }
+
+    /// Cancels those of these jobs that wait now, if the journal has room. Returns them. The offsets are in order.
+    pub(in crate::partition) fn cancel_waiting(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        mut jobs: Vec<Offset>,
+    ) -> Vec<Offset> {
+        jobs.retain(|job| self.leases().can_cancel(*job) && !self.holds.is_held_by_another(BROKER, *job));
+        if jobs.is_empty() {
+            return jobs;
+        }
+        let JournalAppend::At(record) = self.ledger.cancel(cx, topic, &jobs) else { return Vec::new() };
+        self.flow_jobs.add_cancellation(record);
+        self.log().want_durable(cx, record);
+        self.wake(cx, topic);
+        jobs
     }
 
     /// Takes the jobs whose confirmations have become durable.

@@ -7,6 +7,7 @@ import operator
 import re
 import reprlib
 from collections.abc import Iterable, Mapping
+from dataclasses import is_dataclass
 from datetime import UTC, datetime, timedelta
 from enum import Enum, auto
 from typing import Any
@@ -104,7 +105,8 @@ def due_ms(argument: str, value: Any) -> int:
 
 def _text(argument: str, value: object) -> str:
     """Also accepts values such as numbers and UUIDs, whose text is a usable name."""
-    if value is None or (not isinstance(value, str) and isinstance(value, Iterable)):
+    is_record = is_dataclass(value) and type(value).__str__ is object.__str__
+    if value is None or is_record or (not isinstance(value, str) and isinstance(value, Iterable)):
         raise TypeError(wrong(argument, "a str", value))
     return str(value)
 

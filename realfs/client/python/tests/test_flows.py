@@ -1,6 +1,6 @@
 """Flows (P32)."""
 
-from plimsoll import Refused, Transaction, set_result
+from plimsoll import Publication, Refused, Transaction, set_result
 
 from .support import wait_until
 from .test_worker import WorkerCase
@@ -18,7 +18,7 @@ class Flows(WorkerCase):
             set_result(b"\xff " + job.value)
             return Transaction().publish("chapter", flow=job.flow) if job.value == b"index" else None
 
-        self.client.publish_batch(["index", "cover"], flow="book 7")
+        self.client.publish_batch([Publication(page, flow="book 7") for page in ("index", "cover")])
         self.assertEqual(self.client.close_flow("book 7").unfinished, 2)
         self.work(handle)
         wait_until(lambda: self.client.flow("book 7").state == "done")
@@ -27,6 +27,7 @@ class Flows(WorkerCase):
         self.assertEqual((follow_up.value, follow_up.flow), (b"zip", "book 7"))
 
     def test_a_failed_flow_names_its_job_and_can_be_given_up(self):
+        self.assertRaisesRegex(TypeError, "flow", self.client.publish, "page", flow=self.client.flow("book 7"))
         job = self.client.publish("page", flow="book 7")
         self.client.cancel("q", job)
         wait_until(lambda: self.client.flows("failed"))

@@ -5,17 +5,17 @@ use crate::cli::connection::Connection;
 use crate::cli::failure::{Failure, complain, output, say};
 use crate::cli::table::{Column, Table, When};
 use crate::cli::view::ViewArgs;
-use crate::cli::{escape, time, values};
+use crate::cli::{escape, job, time, values};
 use crate::exit;
 use crate::flow_json::{self, FlowJobSelection, ShownFlow, ShownFlowJob};
 use plimsoll_client::worker_policy::is_temporary;
-use plimsoll_client::{Client, Flow, FlowJob, FlowJobs, FlowState};
+use plimsoll_client::{Client, Error, Flow, FlowJob, FlowJobs, FlowState, JobName, JobStep, Position};
 use std::io::Write;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// `show` names so many failed jobs.
-const FAILED_JOBS_SHOWN: usize = 10;
+/// `show` names so many unfinished jobs, and so many that have failed.
+const JOBS_SHOWN: usize = 5;
 /// During a wait, the flow is asked for again after this time.
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -31,7 +31,7 @@ pub(super) struct ListArgs {
     connection: Connection,
 }
 
-/// Show how far a flow is, and which of its jobs have failed
+/// Show how far a flow is, what it waits for, and which of its jobs have failed
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Exit codes: 0 found, 1 the broker answered ERR, 2 usage, 6 cannot connect. With --wait: 0 it is done, 1 it has failed or \
@@ -103,8 +103,7 @@ pub(super) fn show(ShowArgs { named, wait }: &ShowArgs) -> Result<i32, Failure> 
     if named.json {
         say(escape::json(&serde_json::to_value(ShownFlow::of(&flow))?))?;
     } else {
-        let failed = if flow.failed > 0 { client.flow_jobs(&flow.name, FlowJobs::Failed, None)? } else { Vec::new() };
-        print_details(&flow, &failed)?;
+        print_details(&mut client, &flow)?;
     }
     Ok(match wait.map(|_| flow.state) {
         None | Some(FlowState::Done) => 0,
@@ -125,19 +124,28 @@ fn await_end(client: &mut Client, name: &str, wait: Duration) -> Result<Flow, Fa
     }
 }
 
-fn print_details(flow: &Flow, failed: &[FlowJob]) -> Result<(), Failure> {
+fn print_details(client: &mut Client, flow: &Flow) -> Result<(), Failure> {
     let mut out = output();
     Table::of(&COLUMNS, std::slice::from_ref(flow), true).print(&mut out)?;
     let mut lines = Vec::from_iter(flow.problem.clone());
-    lines.extend(failed.iter().take(FAILED_JOBS_SHOWN).map(describe));
-    if flow.failed > FAILED_JOBS_SHOWN as u64 {
-        lines.push("plimsoll flow jobs --state failed lists all failed jobs".into());
+    for (which, count) in [(FlowJobs::Unfinished, flow.unfinished), (FlowJobs::Failed, flow.failed)] {
+        let jobs = if count > 0 { client.flow_jobs(&flow.name, which, None)? } else { Vec::new() };
+        for job in jobs.iter().take(JOBS_SHOWN) {
+            let steps = steps_of(client, &job.topic, job.position)?;
+            let step = steps.iter().rfind(|step| step.queue == job.queue && step.position == job.position);
+            lines.push(line_of_job(job, step));
+        }
+        if count > JOBS_SHOWN as u64 {
+            lines.push(format!("plimsoll flow jobs --state {} lists all {count}", which.as_str()));
+        }
     }
-    if flow.state == FlowState::Failed && failed.iter().any(|job| job.state == "dead-letter") {
-        lines.push("plimsoll queue failed shows why; after plimsoll queue retry, the flow goes on".into());
+    if let Some(position) = flow.follow_up {
+        for step in steps_of(client, &flow.topic, position)? {
+            lines.push(format!("the follow-up is {} in work queue {}{}", step.state.as_str(), step.queue, why(&step)));
+        }
     }
     if flow.state == FlowState::Failed {
-        lines.push("plimsoll flow close --anyway runs the follow-up without them, and flow cancel gives it up".into());
+        lines.push("plimsoll flow close --anyway lets the follow-up come all the same; flow cancel gives it up".into());
     }
     if !flow.is_closed {
         lines.push("its follow-up comes only after plimsoll flow close".into());
@@ -146,6 +154,32 @@ fn print_details(flow: &Flow, failed: &[FlowJob]) -> Result<(), Failure> {
         writeln!(out, "{}", escape::text(line))?;
     }
     Ok(out.flush()?)
+}
+
+/// Nothing if the topic is gone, or the user may not look at its jobs.
+fn steps_of(client: &mut Client, topic: &str, position: Position) -> Result<Vec<JobStep>, Failure> {
+    match client.job(topic, JobName::Position(position)) {
+        Err(Error::Broker(_)) => Ok(Vec::new()),
+        steps => Ok(steps?),
+    }
+}
+
+/// `step`: what its queue knows of it.
+fn line_of_job(job: &FlowJob, step: Option<&JobStep>) -> String {
+    let FlowJob { topic, position, queue, state, .. } = job;
+    match (state.as_str(), step) {
+        ("unfinished", Some(step)) => format!("job {position} of {topic} is {}{}", step.state.as_str(), why(step)),
+        ("unfinished", None) => format!("job {position} of {topic} is unfinished"),
+        ("dead-letter", Some(step)) if !step.is_settled => {
+            format!("{}{}; to go on: plimsoll queue retry {queue} @{topic} {position}", describe(job), why(step))
+        }
+        ("dead-letter", Some(step)) => format!("{}{}", describe(job), why(step)),
+        _ => describe(job),
+    }
+}
+
+fn why(step: &JobStep) -> String {
+    Some(job::details(step)).filter(|text| text != "-").map(|text| format!(" ({text})")).unwrap_or_default()
 }
 
 fn describe(FlowJob { topic, position, queue, state, .. }: &FlowJob) -> String {
