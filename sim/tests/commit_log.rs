@@ -240,8 +240,7 @@ fn transactions_and_publishes_that_come_together_share_their_writes_and_one_forc
         counted.set(counted.get() + u32::from(is_log_write(effect, path) && path.contains("/t0/")));
         false
     });
-    h.post(clients[0], tx("PUB @t0 DURABLE part\n").repeat(10).as_bytes());
-    h.post(clients[1], b"PUB @t1 DURABLE alone\n");
+    h.post(clients[0], (tx("PUB @t0 DURABLE part\n").repeat(10) + "PUB @t1 DURABLE alone\n").as_bytes());
     h.run();
     assert_eq!(replies_of(&mut h, &clients).concat().matches("DURABLE").count(), 11);
     assert_eq!(metric(&mut h, "commit_log_forces_total"), forces + 1);

@@ -1,6 +1,6 @@
 //! Flows (P32).
 
-use crate::common::plain;
+use crate::common::{plain, reports};
 use crate::keys::Shop;
 use plimsoll_core::config::Config;
 
@@ -104,6 +104,7 @@ fn p32_a_failed_job_is_named_and_its_retry_lets_the_flow_go_on() {
         shop.expect("FLOW f close", " state=running ");
         shop.reserve(1);
         shop.expect("REJECT @t q 0", "REJECTED");
+        assert_eq!(reports(&shop.h, "FLOW_JOB_FAILED"), ["FLOW_JOB_FAILED flow=f topic=t job=0:0 state=dead-letter"]);
         shop.restart();
         assert_flow(&mut shop, "failed", [0, 0, 1]);
         shop.expect("FLOW f show", " failedTopic=t failedJob=0:0 failedQueue=q failedState=dead-letter");
@@ -240,6 +241,7 @@ fn p32_a_follow_up_that_its_topic_refuses_is_told_and_tried_again() {
     shop.h.advance_ms(500);
     shop.expect("FLOW f show", " problem=its%20follow-up%20waits");
     shop.expect("METRICS", " late=1 ");
+    assert_eq!(reports(&shop.h, "FLOW_WAITS").len(), 1);
     shop.expect("CREATE @next", "CREATED");
     assert_flow(&mut shop, "done", [0, 0, 0]);
 }

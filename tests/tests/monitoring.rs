@@ -125,6 +125,7 @@ fn alerts_and_dashboard_use_metrics_that_exist() {
     let every_second = ["*"; 6].join("%20");
     let set = format!("SCHEDULE @orders s set cron={every_second} overlap=skip");
     assert!(Connection::open(broker.address()).ask(&set).starts_with("SCHEDULE "));
+    assert!(Connection::open(broker.address()).ask("FLOW f open @orders").starts_with("FLOW "));
     let begun = Instant::now();
     while !get(&page, "/metrics").contains("plimsoll_schedule_skipped_runs{") {
         assert!(begun.elapsed() < PATIENCE, "no run is skipped");

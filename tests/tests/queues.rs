@@ -205,15 +205,15 @@ fn a_worker_goes_on_after_a_crash_of_the_broker() {
     assert!(broker.stop().success());
 }
 
-/// After each consumer the broker serves the next one. It must not do this in nested calls: the stack has only half a
-/// MiB here.
+/// After each consumer the broker serves the next one. It must not do this in nested calls: the stack here has little
+/// more than a start needs.
 #[test]
 fn p13_hundreds_of_waiting_consumers_are_served_at_once_in_their_order() {
-    const CONSUMERS: usize = 400;
+    const CONSUMERS: usize = 450;
     let data = tempfile::tempdir().unwrap();
     let served = serve(binary(), data.path(), &[]);
     let mut command = Command::new("sh");
-    command.args(["-c", "ulimit -s 640; exec \"$@\"", "sh"]).arg(served.get_program()).args(served.get_args());
+    command.args(["-c", "ulimit -s 704; exec \"$@\"", "sh"]).arg(served.get_program()).args(served.get_args());
     let broker = Broker::spawn(command);
     let mut consumers: Vec<Connection> = (0..CONSUMERS).map(|_| Connection::open(broker.address())).collect();
     let mut client = Connection::open(broker.address());
@@ -229,7 +229,7 @@ fn p13_hundreds_of_waiting_consumers_are_served_at_once_in_their_order() {
         }
     }
     let batch = "\0\0\0\u{1}x".repeat(CONSUMERS);
-    assert_eq!(client.ask(&format!("PUBB DURABLE {CONSUMERS} {}\n{batch}", batch.len())), "OK 0 DURABLE 400");
+    assert_eq!(client.ask(&format!("PUBB DURABLE {CONSUMERS} {}\n{batch}", batch.len())), "OK 0 DURABLE 450");
     for (offset, consumer) in consumers.iter_mut().enumerate() {
         assert_eq!(consumer.line(), format!("MSG {offset} x"));
     }

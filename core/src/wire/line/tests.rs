@@ -457,12 +457,12 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         (
             "PUBN DURABLE 1 Key=v\nx\n",
             BadRequest,
-            "'Key=v' is not key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…",
+            "'Key=v' is not key=…, id=…, delay=…, at=…, flow=…, sent=…, null=… or h.<name>=…",
         ),
         (
             "PUBN DURABLE 1 word\nx\n",
             BadRequest,
-            "'word' is not key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…",
+            "'word' is not key=…, id=…, delay=…, at=…, flow=…, sent=…, null=… or h.<name>=…",
         ),
         (
             "PUBN DURABLE 1 id=7:\nx\n",
@@ -601,7 +601,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         (
             "PUBB DURABLE 1 11 META\n\0\0\0\x06id=1:1\0\n",
             BadRequest,
-            "'id=1:1' is not key=…, delay=…, at=…, sent=…, null=… or h.<name>=…; expected PUBB",
+            "'id=1:1' is not key=…, delay=…, at=…, flow=…, sent=…, null=… or h.<name>=…; expected PUBB",
         ),
         ("PUBB DURABLE 1 5 META\n\0\0\0\x01x\n", BadRequest, "'x' is not key=…"),
         ("PUBB DURABLE 1 4 META\n\0\0\0\0\n", BadRequest, "message 1 of 1 does not end within the batch"),

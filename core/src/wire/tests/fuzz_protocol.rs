@@ -128,7 +128,7 @@ fn decode(stream: &[u8], lengths: &[usize]) -> Vec<Next> {
             },
             Next::Refused(error) | Next::RefusedTransaction(error) | Next::Broken(error) => {
                 // The longest one lists all verbs.
-                assert!(!error.message.contains(char::is_control) && error.message.len() < 600, "{error}");
+                assert!(!error.message.contains(char::is_control) && error.message.len() < 700, "{error}");
             }
             _ => {}
         }
