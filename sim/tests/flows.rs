@@ -1,8 +1,13 @@
 //! Flows (P32).
 
-use crate::common::{plain, reports};
+use crate::common::{in_place, plain, repairer_that_aborts, reports, run_tool};
+use crate::kafka_client::Kafka;
 use crate::keys::Shop;
 use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::CopyId;
+use plimsoll_sim::copies::Machine;
+use plimsoll_sim::disk::{Options, POSIX, Replay};
 
 /// The open flow `f`, whose follow-up goes to the topic `next`, with these jobs in the topic `t`.
 fn with_flow(of_queue: &str, of_flow: &str, values: &str) -> Shop {
@@ -290,4 +295,80 @@ fn p13_p32_a_large_flow_is_listed_in_parts_and_forgotten_after_a_week() {
     shop.h.advance_ms(60_000);
     shop.restart();
     assert_eq!(shop.ask("FLOWS"), "END 0\n");
+}
+
+/// After these, the closed flow `f` waits for the job that is reserved.
+const ONE_RUNNING_JOB: [&str; 6] = [
+    "CREATE @next dedup-sequences=0",
+    "OPEN q start",
+    "FLOW f open @next value=zip",
+    "PUBN DEFAULT 1 flow=f\na",
+    "FLOW f close",
+    "RESERVE q 1 0 100",
+];
+
+#[test]
+fn p32_a_backup_has_the_flows() {
+    let mut k = Kafka::new(plain());
+    ONE_RUNNING_JOB.iter().for_each(|request| assert!(!k.line(request).starts_with("ERR"), "{request}"));
+    let mut restored = k.restored();
+    restored.h.advance_ms(5_000);
+    restored.expect("READ @next 0 9", "END 0");
+    restored.expect("RESERVE q 1 0 100\nCONFIRM q 0", "MSG 0 a…CONFIRMED 1");
+    restored.h.advance_ms(500);
+    restored.expect("READ @next 0 9", "MSG 0 zip | END 1");
+}
+
+#[test]
+fn p18_p32_a_copy_that_takes_over_at_any_moment_publishes_the_follow_up_once() {
+    let start = |machine: &mut Machine| {
+        machine.start();
+        let has_copies = |machine: &Machine| machine.reports.iter().any(|it| it.to_string().contains(" complete=3"));
+        assert!(machine.run_until(|it| it.is_ready() && has_copies(it)), "{:?}", machine.reports);
+        machine.connect()
+    };
+    for steps in 0..40 {
+        let config = Config { ballast_bytes: 0, ..Config::default() };
+        let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+        let client = start(&mut machine);
+        for request in ONE_RUNNING_JOB {
+            assert!(!machine.ask(client, &format!("{request}\n")).starts_with("ERR"), "{request}");
+        }
+        machine.send(client, "CONFIRM q 0\n");
+        let left = std::cell::Cell::new(steps);
+        machine.run_until(|_| left.replace(left.get() - 1) <= 0);
+        machine.kill(&mut Replay::default());
+        machine.replace_disk(CopyId(0));
+        machine.reports.clear();
+        let client = start(&mut machine);
+        if machine.ask(client, "RESERVE q 1 2000 1000\n").starts_with("MSG") {
+            assert_eq!(machine.ask(client, "READ @next 0 9\n"), "END 0\n", "{steps}");
+            machine.ask(client, "CONFIRM q 0\n");
+        }
+        assert_eq!(machine.ask(client, "READ @next 0 9 2000\n"), "MSG 0 zip\nEND 1\n", "{steps}");
+        assert_eq!(machine.ask(client, "READ @next 1 9 2000\n"), "END 0\n", "{steps}");
+    }
+}
+
+#[test]
+fn p6_p32_a_flow_whose_job_a_repair_has_given_up_waits_for_a_decision() {
+    let mut k = Kafka::new(plain());
+    ONE_RUNNING_JOB.iter().for_each(|request| assert!(!k.line(request).starts_with("ERR"), "{request}"));
+    k.h.stop();
+    let mut disk = k.h.disk.clone();
+    let log = disk.file_mut("topics/.flows/log/00000000000000000000.log");
+    let page = log.windows(4).position(|bytes| bytes == b"u...").unwrap();
+    log[page..page + 20].fill(b'x');
+    run_tool(repairer_that_aborts(None, in_place()), &mut disk).expect("a repair");
+    let mut repaired = Kafka::on(disk, plain());
+    for _ in 0..2 {
+        repaired.h.advance_ms(500);
+        repaired.expect("FLOW f show", "FLOW …state=failed …problem=a%20repair…");
+        repaired.expect("READ @next 0 9", "END 0");
+        repaired.restart();
+    }
+    repaired.expect("FLOW f close anyway", "FLOW …changed=yes…");
+    repaired.restart();
+    repaired.h.advance_ms(500);
+    repaired.expect("READ @next 0 9", "MSG 0 zip | END 1");
 }

@@ -16,6 +16,8 @@ RULES = [
     # Whether a bare offset is enough depends on the topic.
     "has several partitions",
     "each with its own offsets and groups",
+    # So does whether growth would break the order of a key.
+    "would overtake unfinished ones",
     # So does the least number of partitions.
     "their number can only grow",
     # Their greatest number depends on the broker's settings.
@@ -52,6 +54,8 @@ RULES = [
     # Answers, which have the same schema, show 0 for these settings.
     "or off to retry it for ever",
     "or off for no limit",
+    # A flow and a delay each take one of a message's headers.
+    "at most 1000 headers",
     # Ids are in all messages of a list, or in none.
     "give an id to each message",
     # Whether an id is in use depends on earlier requests.

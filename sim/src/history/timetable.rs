@@ -21,6 +21,13 @@ impl Timetable {
         self.beginnings.push(from_ms - 2 * PERIOD_MS..=until_ms + 2 * PERIOD_MS);
     }
 
+    /// If the broker has not looked at the clock since a beginning, that moves back with the clock.
+    pub(crate) fn clock_went_back(&mut self, from_ms: i64, to_ms: i64) {
+        if self.beginnings.last().is_some_and(|times| times.contains(&from_ms)) {
+            self.begins_anew(to_ms, to_ms);
+        }
+    }
+
     pub(crate) fn may_begin_at(&self, time_ms: i64) -> bool {
         self.beginnings.iter().any(|times| times.contains(&time_ms))
     }

@@ -29,6 +29,7 @@ use crate::error::{Code, RequestError};
 use crate::format::journal::{self, Reason};
 use crate::format::kept_lease::KeptLease;
 use crate::operation::{Caller, Consumer, HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition};
+use crate::ordered::OrderedSet;
 use crate::partition::topic::{PartitionState, no_topic, report_damage};
 use crate::units::{Instant, Offset};
 use alloc::boxed::Box;
@@ -403,10 +404,17 @@ impl Queue {
         }
         let mut goes_on = now < claiming.until;
         if read.offsets.is_empty() {
-            // None of them can be read, but others may follow. Otherwise the client would get the same ones each time,
-            // and never one after them.
-            claiming.claim.from = taken.last().map_or(Offset(0), |last| last.offset + 1).max(topic.log.start()).0;
-            goes_on &= claiming.claim.only.is_empty();
+            // Others may follow those that can't be read. Otherwise the client would get the same ones each time, and
+            // never one after them. The read can also have stopped before the last ones.
+            let unreadable = taken.iter().take_while(|it| read.has_found_unreadable(it.offset)).count();
+            let passed = if unreadable == 0 { taken } else { &taken[..unreadable] };
+            let Claim { from, only, .. } = &mut claiming.claim;
+            *from = passed.last().map_or(Offset(0), |last| last.offset + 1).max(topic.log.start()).0;
+            if !only.is_empty() {
+                let passed = OrderedSet::from_iter(passed.iter().map(|it| it.offset.0));
+                only.retain(|offset| !passed.contains(offset));
+                goes_on &= !only.is_empty();
+            }
         }
         if !(goes_on && self.claim_next(cx, topic, op, claiming).is_some()) {
             cx.outbox.answer(op.id, Reply::no_messages());

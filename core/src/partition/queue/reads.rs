@@ -141,6 +141,15 @@ pub(super) struct ReadMessages {
     pub(super) undecided: Vec<Range<Offset>>,
 }
 
+impl ReadMessages {
+    /// Whether the read has come to this offset, and has found nothing to deliver there.
+    pub(super) fn has_found_unreadable(&self, offset: Offset) -> bool {
+        let damaged = self.damaged.iter().map(|(offsets, _)| offsets);
+        damaged.chain(&self.hidden).chain(&self.undecided).any(|offsets| offsets.contains(&offset))
+            || self.messages.gaps().any(|gap| gap.contains(&offset.0))
+    }
+}
+
 /// Reads the messages that were taken for a consumer, in the same order, until the reply has about `bytes_max`.
 /// They don't depend on each other, so this goes on after a damaged message.
 async fn read_taken(

@@ -574,7 +574,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("PUBB @ DURABLE 1 5\nPING\n\n", BadName, "'' can't be a topic"),
         ("PUBB DURABLE one 5\nPING\n\n", BadRequest, "the number of messages must be a whole number"),
         ("PUBB DURABLE 1 5 key=k\nPING\n\n", BadRequest, "'key=k' is not id=<producer>:<sequence> with whole numbers"),
-        ("PUBB DURABLE 1 5 id=1:2 x\nPING\n\n", BadRequest, "'x' is not META; expected PUBB"),
+        ("PUBB DURABLE 1 5 id=1:2 x\nPING\n\n", BadRequest, "'x' is one word too many; expected PUBB"),
         ("PUBB DURABLE 0 0\n\n", Empty, "a batch has at least one message; nothing was stored"),
         (
             "PUBB DURABLE 6 30\n.............................!\n",
@@ -601,7 +601,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         (
             "PUBB DURABLE 1 11 META\n\0\0\0\x06id=1:1\0\n",
             BadRequest,
-            "'id=1:1' is not key=…, delay=…, at=…, flow=…, sent=…, null=… or h.<name>=…; expected PUBB",
+            "'id=1:1' is not key=…, delay=…, at=…, sent=…, null=… or h.<name>=…; expected PUBB",
         ),
         ("PUBB DURABLE 1 5 META\n\0\0\0\x01x\n", BadRequest, "'x' is not key=…"),
         ("PUBB DURABLE 1 4 META\n\0\0\0\0\n", BadRequest, "message 1 of 1 does not end within the batch"),

@@ -143,7 +143,7 @@ struct JobsQuery {
     #[param(inline, nullable = false)]
     state: Option<FlowJobSelection>,
     /// Where a list goes on. `next` has it
-    #[param(nullable = false)]
+    #[param(nullable = false, pattern = "^[0-9]+-[0-9]+$")]
     after: Option<String>,
 }
 
@@ -152,7 +152,7 @@ struct JobsQuery {
 #[into_params(parameter_in = Query)]
 struct ResultsQuery {
     /// Where a list goes on. `next` has it
-    #[param(nullable = false)]
+    #[param(nullable = false, pattern = "^[0-9]+-[0-9]+$")]
     after: Option<String>,
 }
 

@@ -41,7 +41,7 @@ struct JobName {
     #[param(required = false, nullable = false, min_length = 1)]
     queue: Option<String>,
     /// How long to wait until the job has ended, if it is found without reading the topic. Above a minute counts as a minute
-    #[param(required = false, nullable = false, default = 0)]
+    #[param(required = false, nullable = false, default = 0, maximum = 9007199254740991u64)]
     wait_ms: Option<u64>,
 }
 
