@@ -311,7 +311,9 @@ impl<'a> Driver<'a> {
             self.backend.disk.run_deferred();
             self.backend.disk.close_unused(self.told_ns);
             self.give_to_workers();
-            if self.freed_memory.is_due(self.broker.memory_bytes(), self.told_ns) {
+            if self.freed_memory.is_due(self.broker.memory_bytes(), self.told_ns)
+                || self.freed_memory.is_over(self.broker.config().memory_bytes, memory::resident_bytes, self.told_ns)
+            {
                 memory::release_free();
             }
             if self.backend.disk.has_completions() && self.told_ns < self.looked_ns + STEP_NS {

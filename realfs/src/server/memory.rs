@@ -3,6 +3,9 @@
 use std::fs;
 use std::path::Path;
 
+/// A buffer of this size always gets a mapping of its own.
+const MAPPED_BYTES_MAX: u64 = 4 << 20;
+
 /// The budget of the broker. By default it is half of what there is: the page cache needs memory too, because a log is
 /// written to it and read from it.
 pub(crate) fn budget(configured: u64) -> u64 {
@@ -18,22 +21,24 @@ pub(crate) fn configure_allocator() {
     #[cfg(target_env = "gnu")]
     // SAFETY: the calls have no preconditions, and only set parameters of the allocator (mallopt(3)).
     unsafe {
-        libc::mallopt(libc::M_MMAP_THRESHOLD, 4 << 20);
+        libc::mallopt(libc::M_MMAP_THRESHOLD, MAPPED_BYTES_MAX as i32);
         libc::mallopt(libc::M_TRIM_THRESHOLD, 8 << 20);
     }
 }
 
-/// Lets threads share glibc's heaps if the budget is small. What is free in one heap is of no use to another, so each
-/// adds its own peak to the process (P13).
-pub(super) fn limit_heaps(budget: u64) {
+/// Makes glibc keep less if the budget is small (P13). What is free in one heap is of no use to another, so threads
+/// share the heaps. Large buffers get mappings of their own, and so leave no holes in a heap.
+pub(super) fn fit_allocator_to(budget: u64) {
     const BUDGET_OF_HEAP: u64 = 256 << 20;
     const HEAPS_MAX: u64 = 64;
-    #[cfg_attr(not(target_env = "gnu"), expect(unused_variables, reason = "other allocators have no such setting"))]
-    let heaps = (budget / BUDGET_OF_HEAP).clamp(1, HEAPS_MAX);
+    #[cfg_attr(not(target_env = "gnu"), expect(unused_variables, reason = "other allocators have no such settings"))]
+    let (heaps, mapped_bytes) =
+        ((budget / BUDGET_OF_HEAP).clamp(1, HEAPS_MAX), (budget / 128).clamp(128 << 10, MAPPED_BYTES_MAX));
     #[cfg(target_env = "gnu")]
-    // SAFETY: the call has no preconditions, and only sets a parameter of the allocator (mallopt(3)).
+    // SAFETY: the calls have no preconditions, and only set parameters of the allocator (mallopt(3)).
     unsafe {
         libc::mallopt(libc::M_ARENA_MAX, heaps as i32);
+        libc::mallopt(libc::M_MMAP_THRESHOLD, mapped_bytes as i32);
     }
 }
 
@@ -46,16 +51,40 @@ pub(crate) fn release_free() {
     }
 }
 
-/// Returns the memory of a burst to the system, once the broker has done without it for a while.
+/// The memory that the process has in use, without the pages of its program. `None`: the kernel does not say.
+pub(super) fn resident_bytes() -> Option<u64> {
+    let text = fs::read_to_string("/proc/self/statm").ok()?;
+    let mut pages = text.split(' ').skip(1).map(str::parse::<u64>);
+    let (resident, of_files) = (pages.next()?.ok()?, pages.next()?.ok()?);
+    Some(resident.saturating_sub(of_files) * rustix::param::page_size() as u64)
+}
+
+/// Returns freed memory to the system: that of a burst once the broker has done without it for a while, and any as long
+/// as the process is over its budget.
 #[derive(Default)]
 pub(super) struct FreedMemory {
     /// The most that was in use since the last time.
     peak_bytes: u64,
     /// When it is returned, unless it is needed again before.
     pub(super) due_ns: Option<u64>,
+    /// When the size of the process is compared with the budget again.
+    next_check_ns: u64,
 }
 
 impl FreedMemory {
+    /// Whether to call [`release_free`] now. New buffers land in ever other holes of the heap, and each hole that was
+    /// used once stays resident. So a busy process grows although it needs no more.
+    pub(super) fn is_over(&mut self, budget: u64, resident: impl FnOnce() -> Option<u64>, now_ns: u64) -> bool {
+        // A larger heap takes longer to trim, and longer to grow by much.
+        const NS_OF_BYTE: u64 = 4;
+        const CHECK_NS_MIN: u64 = 250_000_000;
+        if now_ns < self.next_check_ns {
+            return false;
+        }
+        self.next_check_ns = now_ns.saturating_add(budget.saturating_mul(NS_OF_BYTE).max(CHECK_NS_MIN));
+        resident().is_some_and(|bytes| bytes > budget)
+    }
+
     /// Whether to call [`release_free`] now. `used_bytes`: what the broker uses of its budget.
     pub(super) fn is_due(&mut self, used_bytes: u64, now_ns: u64) -> bool {
         const BURST_BYTES_MIN: u64 = 4 << 20;
@@ -64,7 +93,7 @@ impl FreedMemory {
         if self.peak_bytes - used_bytes < BURST_BYTES_MIN {
             self.due_ns = None;
         } else if now_ns >= *self.due_ns.get_or_insert(now_ns + UNUSED_NS) {
-            *self = FreedMemory { peak_bytes: used_bytes, due_ns: None };
+            (self.peak_bytes, self.due_ns) = (used_bytes, None);
             return true;
         }
         false
@@ -107,6 +136,15 @@ mod tests {
         let used_mib = [1, 30, 1, 30, 1, 30, 2, 1, 1, 1, 1, 1];
         let is_due = |(second, mib): &(u64, u64)| freed.is_due(mib << 20, second * 1_000_000_000);
         assert_eq!(Vec::from_iter((0..).zip(used_mib).filter(is_due)), [(8, 1)]);
+    }
+
+    #[test]
+    fn p13_a_process_over_its_budget_returns_memory_four_times_a_second() {
+        let mut freed = FreedMemory::default();
+        let mut count =
+            |budget| (0..100).filter(|step| freed.is_over(budget, resident_bytes, step * 10_000_000)).count();
+        assert_eq!(count(4096), 4);
+        assert!(!FreedMemory::default().is_over(u64::MAX, resident_bytes, 0));
     }
 
     #[test]

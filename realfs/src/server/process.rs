@@ -144,7 +144,7 @@ impl Process {
         options.config.users = secured.users.clone();
         options.config.process = secured.process.clone();
         options.config.memory_bytes = memory::budget(options.config.memory_bytes);
-        memory::limit_heaps(options.config.memory_bytes);
+        memory::fit_allocator_to(options.config.memory_bytes);
         let mut broker = Broker::new(options.config.clone()).map_err(halted)?;
         broker.use_decoders(crate::decoders::fastest());
         Ok(broker)
