@@ -289,12 +289,7 @@ impl World {
         self.strike(Hazard::Clock, format_args!("the clock is set by {by_ms} ms"));
         self.machine.now.wall_ms += by_ms;
         self.has_right_clock = false;
-        // The broker takes only a jump of over a minute for downtime, which lasts until it looks at the clock again.
-        if by_ms.abs() > 60_000 {
-            self.history.timetable.begins_anew(self.machine.now.wall_ms, self.machine.now.wall_ms + 5000);
-        } else if by_ms < 0 {
-            self.history.timetable.clock_went_back(self.machine.now.wall_ms - by_ms, self.machine.now.wall_ms);
-        }
+        self.history.timetable.clock_was_set(self.machine.now.wall_ms - by_ms, self.machine.now.wall_ms);
         self.history.clock_went_back((-by_ms).max(0));
         self.history.wall_ms = self.machine.now.wall_ms;
         self.history.record_clock(self.machine.now.wall_ms);

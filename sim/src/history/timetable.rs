@@ -13,6 +13,8 @@ pub(crate) struct Timetable {
     pub(crate) is_damaged: bool,
     /// The wall times at which runs may begin anew: a start, a resumption, a jump of the clock.
     beginnings: Vec<RangeInclusive<i64>>,
+    /// The wall times after the last jump of the clock, in which the broker may not have seen that jump.
+    unseen_jump: Option<RangeInclusive<i64>>,
 }
 
 impl Timetable {
@@ -21,10 +23,14 @@ impl Timetable {
         self.beginnings.push(from_ms - 2 * PERIOD_MS..=until_ms + 2 * PERIOD_MS);
     }
 
-    /// If the broker has not looked at the clock since a beginning, that moves back with the clock.
-    pub(crate) fn clock_went_back(&mut self, from_ms: i64, to_ms: i64) {
-        if self.beginnings.last().is_some_and(|times| times.contains(&from_ms)) {
-            self.begins_anew(to_ms, to_ms);
+    /// The broker takes a jump of over a minute for downtime, which lasts until it looks at the clock again.
+    pub(crate) fn clock_was_set(&mut self, from_ms: i64, to_ms: i64) {
+        const NOTICED_MS: i64 = 5000;
+        // The broker sees a step back and the jump before it as one jump.
+        let joins_jump = to_ms < from_ms && self.unseen_jump.as_ref().is_some_and(|times| times.contains(&from_ms));
+        if (to_ms - from_ms).abs() > 60_000 || joins_jump {
+            self.unseen_jump = Some(to_ms..=to_ms + NOTICED_MS);
+            self.begins_anew(to_ms, to_ms + NOTICED_MS);
         }
     }
 
