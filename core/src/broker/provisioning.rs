@@ -18,7 +18,7 @@ use super::{BrokerTaskResult, paired};
 use crate::access::Right;
 use crate::acl::record::AccessRecord;
 use crate::acl::{AccessChange, AccessReplay, AclOperation, ENTRIES_MAX, RegistryState, Resource, UserRegistry};
-use crate::api::{Content, Level, Publish, Reply};
+use crate::api::{Level, Publish, Reply};
 use crate::budget::meter;
 use crate::budget::reserve::StateGrowth;
 use crate::context::Context;
@@ -169,7 +169,7 @@ impl Provisioning<'_> {
         check_room(cx, &registry)?;
 
         let level = if cx.awaits_copies() { Level::Replicated } else { Level::Durable };
-        let publish = Publish { topic: None, level, id: None, priority: 0, flow: None, content: Content::Batch(batch) };
+        let publish = Publish { level, ..Publish::of_broker(batch) };
         let (id, appended) = (partition.id(), partition.append(cx, op, &publish, Publisher::Broker));
         let outcome = appended.or_else(|why| not_published(cx, partitions, id, why))?;
         if matches!(outcome, HandlerOutcome::Pending) {

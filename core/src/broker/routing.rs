@@ -131,13 +131,7 @@ impl Broker {
                     return self.results().find(op, name, result);
                 }
                 if let JobsCommand::Republish { publish } = &**command
-                    && let Some(id) = self.partitions.named(name).map(|partition| partition.id())
-                    && let Some(result) = self.flows().publish(op, id, publish)
-                {
-                    return result;
-                }
-                if let JobsCommand::Republish { publish } = &**command
-                    && let Some(result) = self.scheduling().retry_run(op, name, publish)
+                    && let Some(result) = self.retry_with_note(op, name, publish)
                 {
                     return result;
                 }
@@ -215,6 +209,13 @@ impl Broker {
                 self.route_and_audit(op, &request)
             }
         }
+    }
+
+    /// Publishes the retry of a job that belongs to a flow or a schedule. `None`: it belongs to neither.
+    fn retry_with_note(&mut self, op: &Operation, log: &str, retry: &Publish) -> Option<HandlerResult> {
+        let id = self.partitions.named(log).map(|partition| partition.id());
+        let in_flow = id.and_then(|id| self.flows().publish(op, id, retry));
+        in_flow.or_else(|| self.scheduling().retry_run(op, log, retry))
     }
 
     fn backpressure(&mut self) -> Backpressure<'_> {

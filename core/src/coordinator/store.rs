@@ -13,9 +13,7 @@
 
 use super::index::{CommitIndex, KEY_BYTES};
 use crate::access::Right;
-use crate::api::{
-    AssignedPartitions, Commit, Content, GroupCommits, Level, PartitionProgress, Publish, Reply, TopicPartition,
-};
+use crate::api::{AssignedPartitions, Commit, GroupCommits, Level, PartitionProgress, Publish, Reply, TopicPartition};
 use crate::budget::account::Reservation;
 use crate::budget::memory::MemoryCategory;
 use crate::budget::meter;
@@ -408,7 +406,7 @@ impl CommitStore {
         }
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
         let level = if cx.awaits_copies() && !op.is_held_change { Level::Replicated } else { Level::Durable };
-        let publish = Publish { topic: None, level, id: None, priority: 0, flow: None, content: Content::Batch(batch) };
+        let publish = Publish { level, ..Publish::of_broker(batch) };
         let partition = own_partition(partitions);
         let outcome = partition.append(cx, op, &publish, Publisher::Broker)?;
         if matches!(outcome, HandlerOutcome::Pending) {

@@ -115,8 +115,8 @@ impl LogHandle {
         admission.or_else(|| log.find_space(padded))
     }
 
-    /// The same for what the broker publishes itself. It passes the limits of the queue, which clients could keep full for
-    /// ever. Those of the commit log bound it.
+    /// The same for what the broker publishes itself. It passes the limits of the queue, which clients could keep
+    /// full for ever. Those of the commit log bound it.
     pub(crate) fn find_space_for_broker(&self, count: u32, size: u64, growth_beside: u64) -> Option<Admission> {
         let log = &mut *self.borrow_mut();
         let padded = size + log.padding_bytes_max();

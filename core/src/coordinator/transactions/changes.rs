@@ -12,7 +12,7 @@ use super::delays::DelayGuard;
 use super::ids::PendingChange;
 use super::markers::PendingMarker;
 use super::{NotDone, TransactionStorage, UnforcedChange, partitions_of};
-use crate::api::{Content, Level, OperationId, Publish, Reply};
+use crate::api::{OperationId, Publish, Reply};
 use crate::budget::meter;
 use crate::commit_log::{NoRecord, TransactionOutcome};
 use crate::context::Context;
@@ -189,8 +189,7 @@ impl Coordinator {
     /// Appends the batch that ends a transaction, without its markers.
     fn append_outcome(&mut self, cx: &mut Context, own: &LogHandle, batch: &CommitBatch) -> Result<(), NotDone> {
         cx.io.spend(u64::from(batch.batch.count()) * meter::TOPIC);
-        let content = Content::Batch(batch.batch.clone());
-        let publish = Publish { topic: None, level: Level::Durable, id: None, priority: 0, flow: None, content };
+        let publish = Publish::of_broker(batch.batch.clone());
         let admission = own.admit_outcome(&mut self.transactions.sender, &publish);
         cx.pump_soon(own.key());
         match admission {

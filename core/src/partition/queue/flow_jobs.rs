@@ -1,5 +1,5 @@
-//! A queue's part in flows (P32): it tells which jobs it has confirmed, and how others have ended. `broker/flows/` knows
-//! which of them belong to a flow.
+//! A queue's part in flows (P32): it tells which jobs it has confirmed, and how others have ended. `broker/flows/`
+//! knows which of them belong to a flow.
 
 use super::{Queue, dead_letters};
 use crate::context::Context;
@@ -99,12 +99,8 @@ impl Queue {
 
     /// Takes the jobs whose confirmations have become durable.
     pub(in crate::partition) fn take_confirmed_jobs(&mut self) -> Vec<Offset> {
-        let (durable, mut jobs) = (self.log().durable(), Vec::new());
-        self.flow_jobs.confirmed.retain(|job, record| {
-            jobs.extend((*record < durable).then_some(*job));
-            *record >= durable
-        });
-        jobs
+        let durable = self.log().durable();
+        self.flow_jobs.confirmed.extract_if(|_, record| *record < durable).map(|(job, _)| job).collect()
     }
 
     pub(in crate::partition) fn outcome_of(&self, topic: &PartitionState, job: Offset) -> FlowJobOutcome {

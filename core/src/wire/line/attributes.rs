@@ -94,7 +94,8 @@ impl ParsedAttributes {
         if (value_bytes == 0 || !self.nulls.value) && self.nulls.headers.iter().all(is_empty) {
             return Ok(());
         }
-        let message = "only an empty value, and headers with an empty value, can be null; headers count from 0; nothing was stored";
+        let message = "only an empty value, and headers with an empty value, can be null; headers count from 0; \
+                       nothing was stored";
         Err(RequestError::new(ErrorKind::BadNulls, message))
     }
 }

@@ -20,14 +20,15 @@ pub(super) static VERBS: [Verb; 3] = [
     Verb { name: "PUB", usage: "PUB [@topic] <level> <payload>" },
     Verb {
         name: "PUBN",
-        usage: "PUBN [@topic] <level> <number of bytes> [key=<key>] [id=<text>|<producer>:<sequence>] [delay=<ms>|at=<ms since 1970>] [sent=<ms since 1970>] \
-                [priority=<number>] [flow=<name>] [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
+        usage: "PUBN [@topic] <level> <number of bytes> [key=<key>] [id=<text>|<producer>:<sequence>] \
+                [delay=<ms>|at=<ms since 1970>] [sent=<ms since 1970>] [priority=<number>] [flow=<name>] \
+                [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
     },
     Verb {
         name: "PUBB",
         usage: "PUBB [@topic] <level> <messages> <number of bytes> [id=<producer>:<sequence>] [priority=<number>] \
-                [flow=<name>] [META] and then the bytes (before each message its length, u32; with META also its attributes and \
-                their length) and a newline",
+                [flow=<name>] [META] and then the bytes (before each message its length, u32; with META also its \
+                attributes and their length) and a newline",
     },
 ];
 

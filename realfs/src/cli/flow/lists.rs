@@ -34,8 +34,8 @@ pub(super) struct ListArgs {
 /// Show how far a flow is, what it waits for, and which of its jobs have failed
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-Exit codes: 0 found, 1 the broker answered ERR, 2 usage, 6 cannot connect. With --wait: 0 it is done, 1 it has failed or \
-is cancelled, 7 it has not ended in that time.")]
+Exit codes: 0 found, 1 the broker answered ERR, 2 usage, 6 cannot connect. With --wait: 0 it is done, \
+1 it has failed or is cancelled, 7 it has not ended in that time.")]
 pub(super) struct ShowArgs {
     #[command(flatten)]
     named: Named,
@@ -60,7 +60,8 @@ pub(super) struct JobsArgs {
 Each result is printed byte for byte, and ends with a newline. Those of one partition are in the order of their jobs. \
 With --json each line is an object, which also names the job. The work queues need --keep-results.
 
-Exit codes: 0 all were printed, 8 a job that is done has no result, 1 the broker answered ERR, 2 usage, 6 cannot connect.")]
+Exit codes: 0 all were printed, 8 a job that is done has no result, 1 the broker answered ERR, 2 usage, \
+6 cannot connect.")]
 pub(super) struct ResultsArgs {
     #[command(flatten)]
     named: Named,

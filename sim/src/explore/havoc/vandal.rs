@@ -146,9 +146,7 @@ impl World {
             None if dir == layout::topic(layout::DEFAULT_TOPIC) => {
                 self.machine.config.topic_defaults.get(Setting::Compact).is_some()
             }
-            None => [layout::KAFKA_COMMITS, layout::KAFKA_ACCESS, layout::SCHEDULES, layout::FLOWS]
-                .map(layout::topic)
-                .contains(&dir.into()),
+            None => layout::HIDDEN_LOGS.iter().chain([&layout::KAFKA_COMMITS]).any(|name| layout::topic(name) == dir),
         }
     }
 
