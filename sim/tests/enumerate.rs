@@ -1,6 +1,7 @@
 //! The exhaustive mode on small workloads: the part that is fast enough for every run of the tests. `plimsoll-sim
 //! enumerate` does all of it.
 
+use crate::common::sample_step;
 use plimsoll_sim::enumerate::{Settings, WORKLOADS, Workload, enumerate};
 
 fn workload(name: &str) -> &'static Workload {
@@ -11,10 +12,12 @@ fn settings(depth: usize, threads: usize) -> Settings {
     Settings { depth: Some(depth), threads, states_max: 100_000, first_only: false }
 }
 
-/// All workloads except those with too many states for a debug build.
+/// A sample of the workloads, without those that have too many states for a debug build.
 #[test]
 fn no_single_crash_breaks_a_promise() {
-    for workload in WORKLOADS.iter().filter(|workload| !matches!(workload.name, "rot" | "batch")) {
+    for workload in
+        WORKLOADS.iter().filter(|workload| !matches!(workload.name, "rot" | "batch")).step_by(sample_step(3))
+    {
         let findings = enumerate(workload, &settings(1, 2), &|_| {}, &|_| {}).unwrap();
         assert_eq!(findings.broken, None, "{}", workload.name);
         let tally = findings.tallies[0];

@@ -2,7 +2,7 @@
 //! everything is there that was acknowledged, or the start is refused and says which file is damaged. Then the
 //! directory is repaired and served, and every message that was not hit is there.
 //!
-//! The run samples the positions. `tests/long/all samples` tries all of them, with `PLIMSOLL_EVERY_BYTE=1`.
+//! The run samples the positions. `tests/long/all samples` tries all of them, with `PLIMSOLL_SAMPLE_STEP=1`.
 
 use crate::common;
 use crate::common::repairer_that_aborts;
@@ -207,9 +207,8 @@ impl Trial {
 }
 
 #[test]
-#[expect(clippy::disallowed_methods, reason = "the variable only says how many positions are tried")]
 fn p7_no_damaged_byte_is_silent_and_a_repair_saves_everything_else() {
-    let step: usize = std::env::var("PLIMSOLL_EVERY_BYTE").map_or(53, |step| step.parse().expect("a number"));
+    let step = sample_step(53);
     let whole = directory();
     let mut h = Harness::with_disk(config(), whole.clone());
     h.start();

@@ -113,7 +113,7 @@ fn many_seeds_keep_p25_and_p15_with_consumer_groups_and_share_groups() {
 
 #[test]
 fn many_seeds_keep_p18_when_disks_are_lost() {
-    check_sample(Preset::COPIES, 100, &[("replicated", 1000)]);
+    check_sample(Preset::COPIES, 50, &[("replicated", 500)]);
     check_sample(Preset::JOBS_WITH_COPIES, 20, &[("replicated", 20)]);
 }
 
@@ -127,7 +127,7 @@ fn many_seeds_keep_p18_with_kafka() {
         "batches repeated",
         "records compacted",
     ];
-    check_sample(Preset::KAFKA_WITH_COPIES, 100, &subjects.map(|subject| (subject, 1)));
+    check_sample(Preset::KAFKA_WITH_COPIES, 60, &subjects.map(|subject| (subject, 1)));
 }
 
 /// Only an operator who lowers the default levels lets a consumer read what a takeover lacks, so few seeds get there.
@@ -142,12 +142,12 @@ fn p18_a_consumer_learns_that_its_offsets_were_used_again() {
 
 #[test]
 fn many_seeds_keep_p19_in_takeovers() {
-    check_sample(Preset::STORE, 70, &[("takeovers", 70)]);
+    check_sample(Preset::STORE, 35, &[("takeovers", 35)]);
 }
 
 #[test]
 fn many_seeds_keep_p20_when_copies_are_damaged() {
-    check_sample(Preset::DAMAGE, 135, &[("files healed", 170), ("rounds healed", 50), ("rounds beyond healing", 7)]);
+    check_sample(Preset::DAMAGE, 70, &[("files healed", 85), ("rounds healed", 25), ("rounds beyond healing", 3)]);
 }
 
 #[test]

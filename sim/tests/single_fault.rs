@@ -1,16 +1,17 @@
-//! A pair goes through every single fault. `tests/long/seeds` does that with more seeds.
+//! A pair goes through a sample of the single faults. `tests/long/seeds` tries all of them, with more seeds.
 
+use crate::common::sample_step;
 use plimsoll_sim::single_fault::{self, Case, Place};
 use plimsoll_sim::verdict::Verdict;
 
 fn is_clean_with_faults_in(place: Place) {
     let mut failed = Vec::new();
-    for (case, seed) in Case::all().into_iter().zip(1..) {
-        if case.place == place && case.why_meaningless().is_none() {
-            let verdict = single_fault::run(case, seed, &|_| {}).verdict;
-            if verdict != Verdict::Clean {
-                failed.push(format!("plimsoll-sim single-fault --case {case} --seed {seed}: {}", verdict.words()));
-            }
+    let cases = Case::all().into_iter().zip(1..);
+    let meaningful = cases.filter(|(case, _)| case.place == place && case.why_meaningless().is_none());
+    for (case, seed) in meaningful.step_by(sample_step(3)) {
+        let verdict = single_fault::run(case, seed, &|_| {}).verdict;
+        if verdict != Verdict::Clean {
+            failed.push(format!("plimsoll-sim single-fault --case {case} --seed {seed}: {}", verdict.words()));
         }
     }
     assert!(failed.is_empty(), "{failed:#?}");

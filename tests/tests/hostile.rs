@@ -14,7 +14,9 @@ fn p13_no_attack_takes_much_from_a_quiet_client() {
     println!("{HEAD}");
     let mut broken = Vec::new();
     for attack in ATTACKS {
-        let outcome = run(attack, data.path(), Duration::from_secs(5), BOUNDS);
+        // The broker needs time to notice a client that it has to cut off.
+        let lasts = Duration::from_secs(if attack.is_cut_off { 5 } else { 3 });
+        let outcome = run(attack, data.path(), lasts, BOUNDS);
         println!("{outcome}");
         broken.extend(outcome.broken.iter().map(|what| format!("{}: {what}", attack.name)));
     }

@@ -162,14 +162,23 @@ struct Kept {
     root: TempDir,
 }
 
+/// All data directories, and of each other setup every third from the oldest, with the two newest.
+/// `tests/long/all samples` tries all.
+fn sample(setup: Setup) -> Vec<PathBuf> {
+    let mut older = files(&setup.folder(), ".files");
+    let newest = older.split_off(older.len() - 2);
+    let in_ci = if matches!(setup, Setup::Single) { 1 } else { 3 };
+    let step = std::env::var("PLIMSOLL_SAMPLE_STEP").map_or(in_ci, |step| step.parse().expect("a number"));
+    older.into_iter().step_by(step).chain(newest).collect()
+}
+
 fn kept(setups: &[Setup]) -> Vec<Kept> {
-    let paths = setups.iter().map(|setup| files(&setup.folder(), ".files")).inspect(|paths| assert!(!paths.is_empty()));
     let unpacked = |path: PathBuf| {
         let root = tempfile::tempdir().unwrap();
         unpack(&fs::read_to_string(&path).unwrap(), root.path());
         Kept { path, root }
     };
-    paths.flatten().map(unpacked).collect()
+    setups.iter().copied().flat_map(sample).map(unpacked).collect()
 }
 
 impl Kept {

@@ -410,7 +410,12 @@ fn the_go_program_of_the_guide_runs_its_jobs() {
     fs::write(directory.join("jobs.secret"), "s3cret\n").unwrap();
     let source = workspace().join("tests/web_apps/mails.go");
     let mut build = Command::new("go");
-    build.args(["build", "-o", "mails"]).arg(source).env("CGO_ENABLED", "0").env("GOCACHE", directory.join("cache"));
+    // Without optimization, the standard library compiles much faster.
+    build
+        .args(["build", "-gcflags=all=-N -l", "-o", "mails"])
+        .arg(source)
+        .env("CGO_ENABLED", "0")
+        .env("GOCACHE", directory.join("cache"));
     assert!(build.current_dir(&directory).status().unwrap().success());
     let (port, sent) = (shop.app.rsplit(':').next().unwrap().to_owned(), directory.join("sent"));
     let mut app = Command::new(directory.join("mails"));

@@ -18,9 +18,9 @@ const BEGINNINGS: [&str; 12] = [
     "SIM",
     "TEST_",
     "EMPTY_VALUES",
-    "EVERY_BYTE",
     "EVIDENCE",
     "PICTURES",
+    "SAMPLE_STEP",
     "SEED_FACTOR",
 ];
 /// Below this similarity a name is no slip of the pen.

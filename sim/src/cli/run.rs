@@ -16,7 +16,7 @@ use std::{fs, thread};
 pub(crate) const ABOUT: &str = "Run the broker with random clients, faults and crashes, and check every promise";
 
 /// With `--continue`: how many seeds run before the next one is written to the file.
-const SEEDS_PER_ENTRY: u64 = 200;
+const SEEDS_PER_ENTRY: u64 = 50;
 
 #[derive(clap::Args)]
 #[command(after_help = "Examples:

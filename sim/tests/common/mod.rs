@@ -255,3 +255,9 @@ pub(crate) fn is_leftover(path: &str) -> bool {
 pub(crate) fn repairer_that_aborts(healed: Option<Healed>, options: Options) -> Repairer {
     Repairer::new(healed, options, Decisions { commits_others: Some(false), ..Decisions::default() })
 }
+
+/// A test with too many cases for CI tries every so-manyth: `in_ci`, or all of them in `tests/long/all samples`.
+#[expect(clippy::disallowed_methods, reason = "the variable only says how many cases are tried")]
+pub(crate) fn sample_step(in_ci: usize) -> usize {
+    std::env::var("PLIMSOLL_SAMPLE_STEP").map_or(in_ci, |step| step.parse().expect("a number"))
+}
