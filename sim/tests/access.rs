@@ -152,6 +152,28 @@ fn p14_p32_a_flow_has_the_rights_of_its_topics() {
 }
 
 #[test]
+fn p14_p33_a_program_without_the_right_to_manage_declares_only_what_its_queue_has() {
+    let mut h = started(with([user("producer", "secret", &[(Right::Publish, "t")])]));
+    let (operator, producer) = (h.connect_as("uid=0:1", Identity::Operator), signed_in(&mut h, "producer", "secret"));
+    for (client, request, start) in [
+        (producer, "DECLARE @t q", "ERR DENIED"),
+        (operator, "CREATE @t", "CREATED"),
+        (producer, "DECLARE @t q", "ERR DENIED"),
+        (operator, "OPEN @t q start rate=5", "OPENED"),
+        (producer, "DECLARE @t q rate=5", "OK"),
+        (producer, "DECLARE @t q rate=6", "ERR DENIED the declaration would set "),
+        (operator, "DECLARE @t q rate=6", "OK"),
+        (operator, "CONFIGURE @t q rate=1", "CONFIGURED"),
+        (producer, "DECLARE @t q rate=6", "OK"),
+        (producer, "TAKE 1 1 default @t q", "ERR DENIED"),
+        (producer, "RENEW @t q", "ERR DENIED"),
+    ] {
+        let reply = h.ask(client, format!("{request}\n").as_bytes());
+        assert!(reply.starts_with(start), "{request}: {reply}");
+    }
+}
+
+#[test]
 fn without_users_everybody_may_do_everything() {
     let mut h = started(plain());
     let client = h.connect();

@@ -17,6 +17,8 @@ const VALUES: &[(&str, &[&str])] = &[
     ("value", &["yes", "0", "10", "%00%ff"]),
     ("max", &["1", "100", "18446744073709551615"]),
     ("payload", &["", "hello", "@default DURABLE \r"]),
+    ("pattern", &["0%203%20*%20*%20*"]),
+    ("zone", &["UTC", "Europe/Berlin"]),
     ("name", &["type", "é"]),
     ("", &["0", "1", "7", "1000", "50000", "18446744073709551615"]),
 ];
@@ -163,7 +165,8 @@ mod tests {
             let reply = broker.ask(client, &request);
             broker.disconnect(client);
             let needs_copies = matches!(&verb[..], b"ACCEPTSETTINGS" | b"SERVEALONE" | b"SWITCHOVER");
-            if needs_copies || !reply.starts_with("ERR BAD_") {
+            let needs_token = verb == b"RENEW" && reply.contains("has no token");
+            if needs_copies || needs_token || !reply.starts_with("ERR BAD_") {
                 valid += 1;
                 verbs.insert(verb);
             }

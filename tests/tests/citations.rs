@@ -62,7 +62,7 @@ fn promises() -> Vec<u32> {
 
 #[test]
 fn every_promise_is_cited_in_code_and_tests() {
-    assert_eq!(promises(), Vec::from_iter(1..=32));
+    assert_eq!(promises(), Vec::from_iter(1..=33));
     let Sources { code, tests } = Sources::read();
     let mut missing = Vec::new();
     for number in promises() {

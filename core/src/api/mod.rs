@@ -47,8 +47,8 @@ pub use data::status::{
     GroupStatus, JobCounts, PendingState, PendingStatus, QueueLimit, QueueStatus, RunTime, TopicStatus,
 };
 pub(crate) use data::topics::{
-    LogContents, LogDescription, LogOffsets, NewQueue, PartitionLabel, PartitionList, PartitionName, QueueContents,
-    QueueScope, SettingValue,
+    DeclaredQueue, LogContents, LogDescription, LogOffsets, NewQueue, PartitionLabel, PartitionList, PartitionName,
+    QueueContents, QueueScope, SettingValue, TakenFrom,
 };
 pub(crate) use group_config::{GroupConfig, GroupValues, ShareStart};
 pub(crate) use input::Input;

@@ -5,11 +5,11 @@
 
 use crate::acl::UserRegistry;
 use crate::api::{
-    AppendResult, Cluster, ConsumerStatus, DoneJob, FlowJobView, FlowView, FoundOffset, GroupCommits, GroupReport,
-    GroupStatus, GroupView, HeartbeatResult, Hello, JobInQueue, JobStep, KeyBacklog, KeyWait, Level, LogContents,
-    LogDescription, Messages, PartitionList, PartitionName, PendingStatus, ProduceRules, ProducerEpoch, ProducerView,
-    QueueProgress, QueueScope, QueueStatus, ScheduleView, ScrubStatus, SearchResult, SessionView, SettingValue, Slice,
-    SyncResult, TopicConfigs, TopicStatus, TransactionPage, TransactionView, WaitingState,
+    AppendResult, Cluster, ConsumerStatus, DeclaredQueue, DoneJob, FlowJobView, FlowView, FoundOffset, GroupCommits,
+    GroupReport, GroupStatus, GroupView, HeartbeatResult, Hello, JobInQueue, JobStep, KeyBacklog, KeyWait, Level,
+    LogContents, LogDescription, Messages, PartitionList, PartitionName, PendingStatus, ProduceRules, ProducerEpoch,
+    ProducerView, QueueProgress, QueueScope, QueueStatus, ScheduleView, ScrubStatus, SearchResult, SessionView,
+    SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus, TransactionPage, TransactionView, WaitingState,
 };
 use crate::effect::FileRange;
 use crate::error::RequestError;
@@ -184,6 +184,8 @@ pub(crate) enum Reply {
     },
     /// `CONFIGURED <setting>=<value>…`.
     Configured(Box<QueueSettings>),
+    /// Only for scripts.
+    Declaration(Box<DeclaredQueue>),
     /// `CONFIRMED <count>`, and the level that it has reached if the request has named one.
     Confirmed {
         count: u64,

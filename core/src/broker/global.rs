@@ -38,6 +38,7 @@ impl Broker {
             BrokerCommand::ForceOwnDisk => Ok(self.await_unforced(op).unwrap_or(HandlerOutcome::Done(Reply::Done))),
             BrokerCommand::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
             BrokerCommand::Await { awaited, wait_ms, is_poll } => self.await_any(op, awaited, *wait_ms, *is_poll),
+            BrokerCommand::Take { reserves, wait_ms } => self.take(op, reserves, *wait_ms),
             BrokerCommand::AwaitChange { watcher, wait_ms } => {
                 let has_changed = watcher.has_fired();
                 if !has_changed {

@@ -29,6 +29,7 @@ mod routing;
 mod schedules;
 mod state_log;
 mod superseded;
+mod taking;
 mod waits;
 
 pub use crate::io::compute::{Computation, Computed};

@@ -104,7 +104,10 @@ fn fans_out(request: &Request) -> bool {
         Request::Topic { command: TopicCommand::PurgeAll | TopicCommand::ExtendQueue { .. }, .. }
         | Request::Log { command: LogCommand::Find { .. } | LogCommand::Status, .. }
         | Request::Group { command: GroupCommand::Pause { .. } | GroupCommand::DeleteGroup, .. }
-        | Request::Queue { command: QueueCommand::Configure { .. } | QueueCommand::Expect { .. }, .. } => true,
+        | Request::Queue {
+            command: QueueCommand::Configure { .. } | QueueCommand::Expect { .. } | QueueCommand::Renew,
+            ..
+        } => true,
         _ => request.is_list(),
     }
 }

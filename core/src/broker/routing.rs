@@ -77,7 +77,7 @@ impl Broker {
     }
 
     #[inline(never)]
-    fn route_to_partitions(&mut self, op: &Operation, request: &Request) -> HandlerResult {
+    pub(super) fn route_to_partitions(&mut self, op: &Operation, request: &Request) -> HandlerResult {
         check_limits(&self.cx, request)?;
         if let Some(result) = partitioned::run_in_all(&mut self.cx, &mut self.partitions, op, request) {
             return result;
@@ -317,6 +317,9 @@ impl Broker {
             TopicCommand::CreateQueue { queue } => {
                 let set = partitions.log_set(name).ok_or_else(|| partitions.missing(name))?;
                 partitions.create_queue_in(cx, op, &set, queue)
+            }
+            TopicCommand::CheckFirstUse { group } => {
+                partitions.check_first_use_of_topic(cx, name, group).map(|()| HandlerOutcome::Done(Reply::Done))
             }
             TopicCommand::DeleteQueue { group } => {
                 if let Some(set) = partitions.log_set(name).filter(|set| !set.is_empty()) {

@@ -43,7 +43,9 @@ pub(super) fn refuse(cx: &Context, request: &Request) -> Option<HandlerResult> {
 
 /// Whether it gives a consumer messages that no other consumer of its group or queue may have.
 fn delivers(request: &Request) -> bool {
-    request.is_delivery() || matches!(request, Request::Queue { command: QueueCommand::Reassign { .. }, .. })
+    request.is_delivery()
+        || matches!(request, Request::Queue { command: QueueCommand::Reassign { .. }, .. })
+        || matches!(request, Request::Broker { command: BrokerCommand::Take { .. } })
 }
 
 /// Whether its reply would pass for all messages, as in an export or a backup.

@@ -38,6 +38,19 @@ pub(crate) struct FlowDefinition {
     pub(crate) value: Vec<u8>,
 }
 
+impl FlowDefinition {
+    /// A program that opens a flow again does so in another trace, so the headers of a trace context may differ.
+    pub(crate) fn is_repeated_by(&self, other: &FlowDefinition) -> bool {
+        self.without_trace() == other.without_trace()
+    }
+
+    fn without_trace(&self) -> FlowDefinition {
+        let mut definition = self.clone();
+        definition.headers.retain(|(name, _)| !matches!(&name[..], b"traceparent" | b"tracestate" | b"baggage"));
+        definition
+    }
+}
+
 /// How far a flow is. It never goes back.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum FlowStage {

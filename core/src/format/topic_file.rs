@@ -7,9 +7,10 @@ use crate::format::frame::LogId;
 use crate::format::{layout, names};
 use crate::kafka_configs::KafkaConfigs;
 use crate::ordered::OrderedSet;
-use crate::queue_settings::{QUEUE_SETTINGS, QueueSetting, QueueSettings};
+use crate::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings};
 use crate::setting_table::{SettingKey, SettingRow, SettingValues};
 use crate::settings::{Change, SETTINGS, Setting, Settings};
+use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -76,6 +77,9 @@ const DELETED_QUEUES_FEATURE: &str = "deleted-queues";
 /// The most names in that list. The file must stay small.
 const DELETED_QUEUES_MAX: usize = 25;
 
+/// The key of a queue's last declaration, and the feature of a file that has it.
+const DECLARED: &str = "declared";
+
 /// The content of `topic.toml` or `queue.toml`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TopicToml {
@@ -98,6 +102,8 @@ pub struct TopicToml {
     pub name: Option<String>,
     /// For a work queue: its settings.
     pub queue: QueueSettings,
+    /// For a work queue: the settings of its last declaration (P33).
+    pub(crate) declared: Option<Box<QueueSettings>>,
     /// `None`: its topic has one partition, or an earlier version has written the file.
     pub partition: Option<PartitionOf>,
     /// For a work queue that was created in all partitions at once: where it begins in each, without the last zeros.
@@ -224,6 +230,10 @@ impl TopicToml {
         for (name, value) in self.kafka_configs.iter() {
             text.push_str(&format!("{KAFKA_CONFIGS}.{name:?} = {value:?}\n"));
         }
+        if let Some(declared) = &self.declared {
+            text.push_str(&format!("{DECLARED} = \"{}\"\n", QueueChange::to(**declared).show()));
+            features.push(DECLARED.into());
+        }
         let note = format!(
             "# A Plimsoll topic. Do not edit while a broker runs; who edits it takes out the line {CHECKSUM}.\n"
         );
@@ -250,7 +260,7 @@ impl TopicToml {
         let known: Vec<&str> = ["log_id", "created_ms", PAUSED, BEGINS, NAME]
             .into_iter()
             .chain([TOPIC_ID, PARTITION, TOPIC_BEGINS, PENDING_SETTINGS, KAFKA_CONFIGS])
-            .chain([DELETED_QUEUES, DELETED_HAD_FINISHED])
+            .chain([DELETED_QUEUES, DELETED_HAD_FINISHED, DECLARED])
             .chain(setting_keys.iter().map(String::as_str))
             .collect();
         let keys = if keys.has(FEATURES) && keys.integer("format")? == FORMAT_WITH_FEATURES {
@@ -259,7 +269,7 @@ impl TopicToml {
             let features: Vec<&str> = of_settings
                 .iter()
                 .map(String::as_str)
-                .chain([PARTITIONS, KAFKA_CONFIGS_FEATURE, DELETED_QUEUES_FEATURE])
+                .chain([PARTITIONS, KAFKA_CONFIGS_FEATURE, DELETED_QUEUES_FEATURE, DECLARED])
                 .collect();
             keys.with_features(file, &known, &features, &[])?
         } else {
@@ -277,6 +287,7 @@ impl TopicToml {
             topic_begins: keys.offsets(TOPIC_BEGINS)?,
             pending_settings: keys.groups(PENDING_SETTINGS)?,
             kafka_configs: keys.kafka_configs()?,
+            declared: keys.declared()?,
             deleted_queues: DeletedQueues {
                 names: keys.groups(DELETED_QUEUES)?,
                 had_finished_jobs: keys.has(DELETED_HAD_FINISHED),
@@ -612,6 +623,21 @@ impl<'a> TomlKeys<'a> {
             }
         }
         Ok(settings)
+    }
+
+    fn declared(&self) -> Result<Option<Box<QueueSettings>>, FileError> {
+        let Some(text) = self.text(DECLARED, false)? else { return Ok(None) };
+        let mut settings = QueueSettings::NONE;
+        for word in text.split_terminator(',') {
+            let read =
+                |(name, value)| SettingRow::named(name).and_then(|row| Some((row.setting, row.parse(value).ok()?)));
+            let (setting, value) = word
+                .split_once('=')
+                .and_then(read)
+                .ok_or_else(|| damaged(format!("{DECLARED} is no list of settings")))?;
+            settings.set(setting, Some(value));
+        }
+        Ok(Some(Box::new(settings)))
     }
 
     fn partition(&self) -> Result<Option<PartitionOf>, FileError> {

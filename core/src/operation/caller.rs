@@ -84,6 +84,8 @@ pub(crate) struct Usage {
     pub(crate) creates_no_queue: bool,
     /// Its RESERVE creates only a queue that repeats no work.
     pub(crate) guards_queues: bool,
+    /// A work queue that it has used was deleted, and its next TAKE has to tell of that.
+    pub(crate) has_lost_queue: bool,
 }
 
 impl Usage {

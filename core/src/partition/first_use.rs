@@ -14,7 +14,6 @@
 //!
 //! A full disk must not prevent a deletion (P11). If the ballast is used up, the note is stored once there is room.
 
-use super::log_set::LogSet;
 use super::{Partition, Partitions};
 use crate::api::{QueueCommand, Request, SeekTo};
 use crate::budget::meter;
@@ -64,10 +63,14 @@ impl Partitions {
         self.check_queue_of_worker(cx, &topic, group, &[(partition.id(), begins)])
     }
 
-    /// The same for a queue that no log of a set has, and that would begin at the start of each.
-    pub(super) fn check_first_use_of_set(&self, cx: &Context, set: &LogSet, queue: &str) -> Result<(), RequestError> {
-        let begins = Vec::from_iter(set.ids().map(|id| (id, Offset(0))));
-        self.check_queue_of_worker(cx, &Vec::from_iter(set.ids()), queue, &begins)
+    /// The same for a queue that would begin at the start of each log of a topic. It succeeds if any log has the queue.
+    pub(crate) fn check_first_use_of_topic(&self, cx: &Context, topic: &str, queue: &str) -> Result<(), RequestError> {
+        let (logs, folder) = (self.logs_of(topic), names::folder(queue));
+        if logs.iter().any(|log| log.has_group(&folder) || log.queues.is_being_created(&folder)) {
+            return Ok(());
+        }
+        let begins = Vec::from_iter(logs.iter().map(|log| (log.id(), Offset(0))));
+        self.check_queue_of_worker(cx, &Vec::from_iter(logs.iter().map(|log| log.id())), queue, &begins)
     }
 
     /// `topic` has all logs of the topic, and `begins` those that would get the queue.

@@ -131,6 +131,14 @@ impl Partitions {
         Some(LogSet { members, is_of_dead_letters: true, has_priorities: false })
     }
 
+    /// The logs that a name stands for, as far as they are served.
+    pub(crate) fn logs_of(&self, name: &str) -> Vec<&Partition> {
+        match self.log_set(name) {
+            Some(set) => set.served(self).collect(),
+            None => self.named(name).into_iter().collect(),
+        }
+    }
+
     /// The number of partitions, if this is the name of a topic that has several.
     pub(crate) fn count_if_several(&self, name: &str) -> Option<u32> {
         self.topics.named(name).map(Topic::count)

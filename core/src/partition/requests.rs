@@ -121,7 +121,9 @@ impl Partition {
             {
                 self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
             }
-            QueueCommand::Configure { .. } | QueueCommand::Expect { .. } if self.queues.is_being_created(group) => {
+            QueueCommand::Configure { .. } | QueueCommand::Expect { .. } | QueueCommand::GetDeclaration
+                if self.queues.is_being_created(group) =>
+            {
                 Ok(HandlerOutcome::wait([WakeCondition::Queue(self.id(), group.into())]))
             }
             QueueCommand::Configure { ref change } => {
@@ -131,6 +133,10 @@ impl Partition {
             QueueCommand::Expect { ref settings } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.expect_settings(cx, topic, op, settings)
+            }
+            QueueCommand::GetDeclaration => Ok(self.queue(group)?.0.declaration()),
+            QueueCommand::StoreDeclaration { ref declared } => {
+                Ok(self.queue(group)?.0.store_declaration(cx, op, declared))
             }
             QueueCommand::Reserve { max, wait_ms, lease_ms, meta, shares_reply, .. } => {
                 let (queue, topic) = self.queue(group)?;
@@ -156,6 +162,10 @@ impl Partition {
             QueueCommand::Extend { offset, lease_ms } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.extend(cx, topic, op, Offset(offset), queue.settings().lease_ms(cx, lease_ms))
+            }
+            QueueCommand::Renew => {
+                let (queue, topic) = self.queue(group)?;
+                queue.renew(cx, topic, op)
             }
             QueueCommand::Progress { offset, ref text } => self.queue(group)?.0.set_progress(cx, Offset(offset), text),
             QueueCommand::Cancel { ref offsets } => self.cancel(cx, op, group, offsets),

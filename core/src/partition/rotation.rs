@@ -58,7 +58,7 @@ impl Partitions {
             && op.caller.usage().reserves_as_worker()
             && !set.served(self).any(|it| it.has_group(group) || it.queues.is_being_created(group))
         {
-            self.check_first_use_of_set(cx, set, name)?;
+            self.check_first_use_of_topic(cx, request.topic().expect("a consumer names its topic"), name)?;
         }
         // Whether the logs that lack the group are left out.
         let keeps_scope = match request {

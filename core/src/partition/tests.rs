@@ -81,6 +81,7 @@ impl Rig {
             is_of_redis: false,
             knows_partitions: false,
             is_in_rotation: false,
+            place_in_take: None,
             is_held_change: false,
             needs: Default::default(),
             delayed_since: None,

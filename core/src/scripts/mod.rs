@@ -2,6 +2,7 @@
 //!
 //! Architecture invariant: a script is a client of the broker. It uses only `api/`, and knows no protocol's bytes.
 
+pub(crate) mod declaration;
 pub(crate) mod failed;
 pub(crate) mod flows;
 pub(crate) mod job_ids;

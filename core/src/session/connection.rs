@@ -303,6 +303,7 @@ impl Session {
             is_of_redis: has_stream_rules,
             knows_partitions: self.knows_partitions,
             is_in_rotation: false,
+            place_in_take: None,
             is_held_change: false,
             needs: RequiredAcls::default(),
             delayed_since: None,

@@ -138,6 +138,9 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'
         Request::Broker { command: BrokerCommand::Await { awaited, .. } } => {
             awaited.iter().try_for_each(|(topic, _)| for_log(Some(Right::Consume), topic))
         }
+        Request::Broker { command: BrokerCommand::Take { reserves, .. } } => {
+            reserves.iter().try_for_each(|reserve| check(topics, reserve, grants))
+        }
         Request::Broker { command: BrokerCommand::ListProvisioned { .. } }
             if for_all_topics(Some(Right::Provision)).is_ok() =>
         {

@@ -5,7 +5,6 @@
 
 use super::own_queue::OwnQueue;
 use super::state::{Flow, World, fail};
-use crate::feature::Hazard;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
@@ -84,20 +83,6 @@ impl World {
         }
         self.wait_or_crash(queue, 0)?;
         self.check_flow(queue, model)
-    }
-
-    /// So many steps after which the power fails, if it does.
-    fn steps_before_crash(&mut self) -> Option<u64> {
-        let percent = self.plan.against(Hazard::PowerLoss, 25).min(50);
-        self.dice.percent("a crash in the request", percent).then(|| self.dice.below("steps", 30) as u64)
-    }
-
-    /// Sends a request that may be repeated. Returns whether it has succeeded.
-    fn repeat_after_crash(&mut self, queue: &mut OwnQueue, request: &str) -> Flow<bool> {
-        if let Some(steps) = self.steps_before_crash() {
-            self.crash_during_request(queue, request, steps)?;
-        }
-        Ok(self.ask_own(queue, request)?.is_some())
     }
 
     /// The value of a new job, and the request that publishes it.

@@ -14,6 +14,7 @@
 //! | ACLs, SCRAM users, a reader of `__consumer_offsets` | `provisioning.rs`, `administrators.rs`, `monitor.rs` |
 //! | limits of queues, schedules, priorities | `limits.rs`, `recurring.rs`, `priorities.rs` |
 //! | turns and debounce by key, results, flows | `turns.rs`, `debounce.rs`, `results.rs`, `flows.rs`, `own_queue.rs` |
+//! | declarations of queues | `declarations.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
 //! | how some runs end | `review.rs`, `pressure.rs`, `detection.rs` |
@@ -30,6 +31,7 @@ mod coincidences;
 pub mod coverage;
 mod damage;
 mod debounce;
+mod declarations;
 mod detection;
 mod direct;
 mod disks;

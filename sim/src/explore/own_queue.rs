@@ -136,6 +136,20 @@ impl World {
         self.lose_power(queue).map(drop)
     }
 
+    /// So many steps after which the power fails, if it does.
+    pub(super) fn steps_before_crash(&mut self) -> Option<u64> {
+        let percent = self.plan.against(Hazard::PowerLoss, 25).min(50);
+        self.dice.percent("a crash in the request", percent).then(|| self.dice.below("steps", 30) as u64)
+    }
+
+    /// Sends a request that may be repeated. Returns whether it has succeeded.
+    pub(super) fn repeat_after_crash(&mut self, queue: &mut OwnQueue, request: &str) -> Flow<bool> {
+        if let Some(steps) = self.steps_before_crash() {
+            self.crash_during_request(queue, request, steps)?;
+        }
+        Ok(self.ask_own(queue, request)?.is_some())
+    }
+
     fn lose_power(&mut self, queue: &mut OwnQueue) -> Flow<Vec<String>> {
         self.crash(Hazard::PowerLoss);
         self.recover_fully()?;
@@ -153,11 +167,15 @@ impl World {
     pub(super) fn reserve_own(&mut self, queue: &mut OwnQueue, max: usize) -> Flow<Option<Vec<String>>> {
         self.until_quiet(None)?;
         let asked_ns = self.now_ns();
-        let reply = self.ask_own(queue, &format!("RESERVE @{} q {max} {MARGIN_MS} {LEASE_MS}", queue.topic))?;
-        let Some(reply) = reply else { return Ok(None) };
+        let request = match self.dice.percent_aside("it takes them as a library does", 50) {
+            true => format!("TAKE {max} {MARGIN_MS} {LEASE_MS} @{} q", queue.topic),
+            false => format!("RESERVE @{} q {max} {MARGIN_MS} {LEASE_MS} META", queue.topic),
+        };
+        let Some(reply) = self.ask_own(queue, &request)? else { return Ok(None) };
         let partition = reply.split_once("partition=").map_or("0", |(_, rest)| &rest[..1]);
-        let mut values = Vec::new();
-        for (offset, value) in reply.lines().filter_map(|line| line.strip_prefix("MSG ")?.split_once(' ')) {
+        let (mut values, mut lines) = (Vec::new(), reply.lines());
+        while let Some((offset, _)) = lines.find_map(|line| line.strip_prefix("MSGX ")?.split_once(' ')) {
+            let value = lines.next().unwrap_or_default();
             queue.held.push_back(HeldJob { value: value.into(), position: format!("{partition}:{offset}"), asked_ns });
             values.push(value.into());
         }

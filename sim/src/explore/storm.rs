@@ -89,6 +89,7 @@ const INCIDENTS: &[Incident] = &[
     incident("jobs are debounced", |it| if it.has_keyed_queues { 10 } else { 0 }, World::jobs_are_debounced),
     incident("jobs have results", |it| if it.has_keyed_queues { 10 } else { 0 }, World::jobs_have_results),
     incident("jobs form a flow", |it| if it.has_keyed_queues { 15 } else { 0 }, World::jobs_form_flow),
+    incident("a queue is declared", |it| if it.has_keyed_queues { 6 } else { 0 }, World::queue_is_declared),
 ];
 
 impl World {

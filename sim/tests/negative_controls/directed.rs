@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 26] = [
+pub(super) const STORIES: [(Planted, Story); 28] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -34,6 +34,8 @@ pub(super) const STORIES: [(Planted, Story); 26] = [
     (Planted::PagesLackParkedJobs, queues::parked_jobs_outlast_checkpoints),
     (Planted::ResultOfOtherQueue, queues::a_queue_has_its_own_results),
     (Planted::LookupEndsWithIndex, queues::a_result_is_found_after_a_start),
+    (Planted::TakeWaitsForLastQueue, queues::a_job_of_any_queue_wakes_its_worker),
+    (Planted::TakeHidesDeletion, queues::a_worker_learns_of_a_deletion_before_it_gets_new_jobs),
     (Planted::RefusedAckOfPositionSkips, queues::a_refused_ack_of_a_position_brings_its_messages_again),
     (Planted::PastLaggingCopyTakesOver, |planted| a_takeover_keeps_a_transaction(planted, "PURGE @t end\n")),
     (Planted::PastTakeoverUndoesDeletion, |planted| a_takeover_keeps_a_transaction(planted, "DELETE @t\n")),

@@ -133,3 +133,21 @@ pub(super) fn a_result_is_found_after_a_start(planted: Option<Planted>) -> bool 
     h.kill_and_restart(config);
     has_own_result(&mut h)
 }
+
+pub(super) fn a_job_of_any_queue_wakes_its_worker(planted: Option<Planted>) -> bool {
+    let (mut h, _) = started(planted);
+    ask(&mut h, &["DECLARE @a q", "DECLARE @b q"]);
+    let worker = h.connect();
+    h.send(worker, b"TAKE 1 1000 default @a q @b q\n");
+    ask(&mut h, &["PUB @a DURABLE job"]);
+    h.replies(worker).contains("\njob\n")
+}
+
+pub(super) fn a_worker_learns_of_a_deletion_before_it_gets_new_jobs(planted: Option<Planted>) -> bool {
+    let (mut h, _) = started(planted);
+    ask(&mut h, &["DECLARE @a q", "PUB @a DURABLE old"]);
+    let worker = h.connect();
+    h.ask(worker, b"TAKE 1 1000 default @a q\n");
+    ask(&mut h, &["DELETE @a", "DECLARE @a q", "PUB @a DURABLE new"]);
+    h.ask(worker, b"TAKE 1 1000 default @a q\n").starts_with("ERR NO_GROUP")
+}

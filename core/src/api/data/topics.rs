@@ -25,6 +25,15 @@ pub(crate) struct NewQueue {
     pub(crate) is_repeated: bool,
 }
 
+/// What a declaration has to know of a work queue (P33).
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct DeclaredQueue {
+    /// The settings that were set, without defaults.
+    pub(crate) own: QueueSettings,
+    /// Those of the last declaration. `None`: there was none.
+    pub(crate) declared: Option<QueueSettings>,
+}
+
 /// Which partitions have a work queue.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct QueueScope {
@@ -52,6 +61,23 @@ pub(crate) enum PartitionLabel {
     Parts(Vec<u32>),
     /// For the messages of a share consumer.
     Acquired(Box<AcquiredJobs>),
+    /// For the messages of a TAKE.
+    Taken(Box<TakenFrom>),
+}
+
+/// Where the jobs of a TAKE come from, and what their worker has to know of that queue.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct TakenFrom {
+    pub(crate) log: PartitionName,
+    /// The number of the queue in the request, counted from 1.
+    pub(crate) place: u16,
+    pub(crate) lease_ms: u64,
+    /// 0: it has none.
+    pub(crate) timeout_ms: u64,
+    /// 0: the queue leaves the delay of a retry to its workers.
+    pub(crate) retry_ms: u64,
+    /// The worker could get another job at once.
+    pub(crate) has_more: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -6,8 +6,8 @@ use super::table::commands;
 use crate::access::Right::{self, Manage, Observe};
 use crate::acl::{AccessChange, AclOperation, Resource, UserRegistry};
 use crate::api::{
-    Awaited, BrokerConfig, Cluster, FlowState, GroupView, Level, Messages, ReadFrom, Reply, ScheduleFilter, TopicRef,
-    TopicStatus, TransactionPage, Watcher,
+    Awaited, BrokerConfig, Cluster, FlowState, GroupView, Level, Messages, ReadFrom, Reply, Request, ScheduleFilter,
+    TopicRef, TopicStatus, TransactionPage, Watcher,
 };
 use crate::format::features::FrameFeatures;
 use alloc::boxed::Box;
@@ -57,6 +57,9 @@ commands! {
     /// for no wait, and takes an empty result for the end.
     Await { awaited: Vec<(TopicRef, Awaited)>, wait_ms: u64, is_poll: bool }
         verb "READ", needs None, returns Vec<usize> { Reply::Ready(indexes) => indexes };
+
+    /// Runs the first of these `RESERVE`s that finds jobs, or waits for all. Each needs its own right.
+    Take { reserves: Rc<[Request]>, wait_ms: u64 } verb "TAKE", needs None;
 
     /// Waits until a watch has fired, and returns whether one has. Only `ReadSlice` sets watches, and checks the right.
     AwaitChange { watcher: Watcher, wait_ms: u64 }

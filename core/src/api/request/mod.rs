@@ -271,7 +271,9 @@ impl Request {
     pub(crate) fn result_at_deadline(&self) -> Result<Reply, RequestError> {
         match self.unwrapped() {
             request if request.is_delivery() => Ok(Reply::no_messages()),
-            Request::Broker { command: BrokerCommand::Read { .. } } => Ok(Reply::no_messages()),
+            Request::Broker { command: BrokerCommand::Read { .. } | BrokerCommand::Take { .. } } => {
+                Ok(Reply::no_messages())
+            }
             Request::Broker { command: BrokerCommand::Await { .. } } => Ok(Reply::Ready(Vec::new())),
             Request::Broker { command: BrokerCommand::AwaitChange { .. } } => Ok(Reply::Watched { has_changed: false }),
             Request::Jobs { command, .. }
@@ -327,6 +329,7 @@ impl Request {
             Request::Jobs { command, .. } if let JobsCommand::Republish { publish } = &**command => {
                 content_bytes(publish)
             }
+            Request::Broker { command: BrokerCommand::Take { reserves, .. } } => 1024 * reserves.len() as u64,
             Request::Broker { command: BrokerCommand::Await { awaited, .. } } => 1024 * awaited.len() as u64,
             _ => 0,
         }

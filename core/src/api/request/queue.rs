@@ -6,8 +6,8 @@ use crate::access::Right;
 use crate::access::Right::{Consume, Manage, Observe};
 use crate::api;
 use crate::api::{
-    ConfirmedResult, ConsumerStatus, JobInQueue, KeyBacklog, KeyWait, Level, Messages, PendingStatus, Publish, Reply,
-    SeekTo, TopicRef, WaitingKind, WaitingState,
+    ConfirmedResult, ConsumerStatus, DeclaredQueue, JobInQueue, KeyBacklog, KeyWait, Level, Messages, PendingStatus,
+    Publish, Reply, SeekTo, TopicRef, WaitingKind, WaitingState,
 };
 use crate::format::job_result::{JobResult, ResultName};
 use crate::ordered::OrderedSet;
@@ -32,6 +32,12 @@ commands! {
 
     /// Returns all settings, or fails if one of these has another value.
     Expect { settings: Box<QueueChange> } verb "CONFIGURE", needs Observe;
+
+    /// The settings that the queue has stored, and its last declaration.
+    GetDeclaration verb "DECLARE", needs Observe, returns DeclaredQueue { Reply::Declaration(queue) => *queue };
+
+    /// Stores a declaration whose settings are applied.
+    StoreDeclaration { declared: Box<QueueSettings> } verb "DECLARE", needs Manage, changes true;
 
     Reserve {
         /// Creates the queue if there is none of this name.
@@ -83,6 +89,9 @@ commands! {
 
     /// Renews a lease. Without a length, the queue's `lease-ms` applies.
     Extend { offset: u64, lease_ms: Option<u64> } verb "EXTEND", needs Consume;
+
+    /// Renews all leases that have the caller's token or name, and leaves them with their connections.
+    Renew verb "RENEW", needs Consume;
 
     /// Leaves out the messages that a consumer has, or that are done, and returns the number of the others.
     Cancel { offsets: Vec<u64> }

@@ -37,6 +37,9 @@ commands! {
     CreateQueue { queue: Box<NewQueue> }
         verb "OPEN", needs Consume, returns QueueScope { Reply::QueueScope(scope) => *scope };
 
+    /// Fails if a worker must not create this work queue (`partition/first_use.rs`).
+    CheckFirstUse { group: String } verb "DECLARE", needs Observe;
+
     /// Deletes a work queue in all partitions.
     DeleteQueue { group: String } verb "DELETE", needs Manage, changes true;
 

@@ -70,7 +70,7 @@ impl FlowKeeping<'_> {
         before: Option<Flow>,
     ) -> CommandResult {
         // A client may repeat all its steps, also after the flow has ended.
-        if let Some(before) = before.filter(|before| before.definition == *definition) {
+        if let Some(before) = before.filter(|before| before.definition.is_repeated_by(definition)) {
             return Ok(self.reply(op, before.number, false));
         }
         if self.flows.table.named(name).is_some() {

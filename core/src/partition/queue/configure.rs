@@ -2,9 +2,10 @@
 
 use super::Queue;
 use super::settings::{check_effect, check_settings, listed_for};
-use crate::api::Reply;
+use crate::api::{DeclaredQueue, Reply};
 use crate::context::Context;
 use crate::error::{ErrorKind, RequestError};
+use crate::format::topic_file::TopicToml;
 use crate::io::StorageError;
 use crate::operation::{Caller, HandlerOutcome, HandlerResult, Operation, WakeCondition};
 use crate::partition::settings::{not_stored, storage_error};
@@ -60,6 +61,29 @@ impl Queue {
         }
         let message = format!("work queue {} exists already, with {}", self.name, others.join(" "));
         Err(RequestError::new(ErrorKind::OtherSettings, message))
+    }
+
+    /// Replies with what is stored, when no change is under way.
+    pub(in crate::partition) fn declaration(&self) -> HandlerOutcome {
+        if self.settings.is_storing() {
+            return HandlerOutcome::wait([WakeCondition::Reads(self.key())]);
+        }
+        let (own, declared) = (self.toml().queue, self.toml().declared.as_deref().copied());
+        HandlerOutcome::Done(Reply::Declaration(Box::new(DeclaredQueue { own, declared })))
+    }
+
+    pub(in crate::partition) fn store_declaration(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        declared: &QueueSettings,
+    ) -> HandlerOutcome {
+        if self.settings.is_storing() {
+            return HandlerOutcome::wait([WakeCondition::Reads(self.key())]);
+        }
+        let with_declaration = TopicToml { declared: Some(Box::new(*declared)), ..self.toml().clone() };
+        self.settings.store(cx, self.ledger.log(), with_declaration, Some(op.clone()));
+        HandlerOutcome::BLOCKING
     }
 
     /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.

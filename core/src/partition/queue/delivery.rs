@@ -17,18 +17,18 @@ use super::Queue;
 use super::callers::kept_lease;
 use super::ledger::{ClaimLimits, Delivery, QueueLimits, Reader, TakenMessage};
 use super::limits::Allowance;
-use super::lone_jobs::WorkerLoad;
 use super::reads::{ClaimRequest, DAMAGED_MS, DeliveryResult, ReadMessages, ReadPurpose, ReserveRequest};
 use super::screening::Withheld;
-use crate::api::{Claim, Messages, Reply, command};
+use crate::api::{Claim, Messages, PartitionLabel, PartitionName, Reply, TakenFrom, command};
 use crate::budget::memory::MemoryCategory;
 use crate::budget::meter;
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::error::{Code, RequestError};
-use crate::format::journal::{self, Reason};
+use crate::format::journal;
 use crate::format::kept_lease::KeptLease;
-use crate::operation::{Caller, Consumer, HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition};
+use crate::format::{layout, names};
+use crate::operation::{Consumer, HandlerOutcome, HandlerResult, Operation, Output, Wait, WakeCondition};
 use crate::ordered::OrderedSet;
 use crate::partition::topic::{PartitionState, no_topic, report_damage};
 use crate::units::{Instant, Offset};
@@ -71,6 +71,7 @@ impl Queue {
             return Ok(HandlerOutcome::Done(Reply::no_messages()));
         }
         let is_lone = self.is_lone_job_due(cx, topic, worker, request.share_bytes_max.is_some());
+        let is_suspect = is_lone && self.is_suspect_due(cx, topic, worker);
         if is_lone || self.has_lone_jobs() {
             self.lone_jobs.forget_ended(self.ledger.leases());
             let keeps_failed_jobs = op.has_stream_rules && request.share_bytes_max.is_none();
@@ -101,7 +102,7 @@ impl Queue {
             taken = self.ledger.take(topic, max, limit, bounds, reader, now);
         }
         if is_lone && let Some(job) = taken.first() {
-            self.lone_jobs.add(self.ledger.leases(), job.offset);
+            self.lone_jobs.add(self.ledger.leases(), job.offset, is_suspect);
         }
         let has_none = limit <= self.leases().next() && !self.leases().has_ready_in_backlog(worker, now);
         if taken.is_empty() && self.ledger.has_gap() && !has_none {
@@ -312,7 +313,9 @@ impl Queue {
                 self.put_back(cx, &op, &taken, &[], cx.now());
                 cx.outbox.refuse(op.id, no_topic(topic.full_name()));
             }
-            ReadPurpose::Reserve { request, gap, .. } if request.share_bytes_max.is_some() => {
+            ReadPurpose::Reserve { request, gap, .. }
+                if request.share_bytes_max.is_some() || op.place_in_take.is_some() =>
+            {
                 if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
                     cx.outbox.answer(op.id, Reply::no_messages());
                 }
@@ -370,9 +373,28 @@ impl Queue {
         messages.append(read.messages);
         let has_reply = !messages.is_empty();
         if has_reply {
+            if let Some(place) = op.place_in_take {
+                let from = self.taken_from(cx, topic, op, place, request.lease_ms);
+                cx.outbox.push(op.id, Output::Label(PartitionLabel::Taken(Box::new(from))));
+            }
             self.answer(cx, topic, op, (&read.offsets, kept), messages, request.meta);
         }
         has_reply
+    }
+
+    fn taken_from(&self, cx: &Context, topic: &PartitionState, op: &Operation, place: u16, lease_ms: u64) -> TakenFrom {
+        let name = topic.full_name();
+        let of_dead_letters = layout::origin_of_dead_letters(name).and_then(names::split_partition);
+        let index = of_dead_letters.map(|(_, index)| index).or(topic.part.as_ref().map(|part| part.index));
+        let worker = op.caller.usage().worker;
+        TakenFrom {
+            log: PartitionName { name: name.into(), index: index.unwrap_or(0) },
+            place,
+            lease_ms,
+            timeout_ms: self.settings.timeout_ms().unwrap_or(0),
+            retry_ms: self.leases().backoff().first_ms,
+            has_more: self.can_deliver_to(cx, topic, worker),
+        }
     }
 
     fn claimed(
@@ -461,50 +483,5 @@ impl Queue {
         }
         self.ledger.record_delivery(offsets, kept, op.id);
         cx.outbox.push(op.id, Output::Held(reply));
-    }
-
-    // ---- lone jobs ----
-
-    /// Whether the next delivery to this worker is that of a lone job.
-    #[inline]
-    pub(in crate::partition) fn is_lone_job_due(
-        &self,
-        cx: &Context,
-        topic: &PartitionState,
-        worker: Option<u64>,
-        is_for_share_group: bool,
-    ) -> bool {
-        if !self.leases().has_due(worker, cx.now()) || self.is_paused(topic) {
-            return false;
-        }
-        let reason = self.leases().reason_of_next_if_alone(self.settings.deliveries_max(topic), worker, cx.now());
-        reason.is_some_and(|reason| reason != Reason::Aborted || is_for_share_group)
-    }
-
-    /// Whether any worker may have a lone job.
-    pub(in crate::partition) fn has_lone_jobs(&self) -> bool {
-        !self.lone_jobs.is_empty()
-    }
-
-    /// See [`LoneJobs::worker_load`](super::lone_jobs::LoneJobs::worker_load).
-    pub(in crate::partition) fn worker_load(&self, cx: &Context, caller: &Caller, requested_at: Instant) -> WorkerLoad {
-        self.lone_jobs.worker_load(cx, self.leases(), &self.callers, caller, requested_at)
-    }
-
-    /// Whether the next reply has only one job. `own`: the reply with this consumer's own jobs from an offset on.
-    pub(in crate::partition) fn delivers_alone(
-        &self,
-        cx: &Context,
-        topic: &PartitionState,
-        own: Option<(Consumer, Offset)>,
-    ) -> bool {
-        match own {
-            Some((consumer, from)) => self.leases().is_claimed_alone(
-                &consumer,
-                from.max(topic.log.start()),
-                self.settings.deliveries_max(topic),
-            ),
-            None => self.is_lone_job_due(cx, topic, None, true),
-        }
     }
 }

@@ -1,4 +1,4 @@
-//! What can be done with a message that was delivered: CONFIRM, ABORT, RELEASE, REJECT, EXTEND, STEAL and
+//! What can be done with a message that was delivered: CONFIRM, ABORT, RELEASE, REJECT, EXTEND, RENEW, STEAL and
 //! BUSY (P15).
 //!
 //! The reply to a CONFIRM or a REJECT is sent after its record is forced.
@@ -8,6 +8,7 @@ use super::ledger::{Backoff, LastRun, Ledger};
 use super::still_running::{BUSY_MS_MAX, BusyMark};
 use crate::api::{DoneJob, Level, Reply};
 use crate::budget::memory::MemoryCategory;
+use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, ErrorKind, RequestError};
 use crate::format::frame::Kind;
@@ -304,6 +305,27 @@ impl Queue {
         cx.outbox.push(op.id, Output::Held(reply));
         self.ledger.record_leases(cx, &[offset], kept, op.id);
         Ok(HandlerOutcome::Pending)
+    }
+
+    /// RENEW: a worker whose event loop is blocked keeps its jobs, also those of a reply that it has not read yet.
+    pub(in crate::partition) fn renew(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+    ) -> HandlerResult {
+        let Some(holder) = op.caller.holder() else {
+            return Err(RequestError::new(Code::BadRequest, "this connection has no token; send WORKER token= first"));
+        };
+        let mut consumers = OrderedSet::from([op.caller.consumer(), Consumer::Absent(holder)]);
+        consumers.extend(self.callers.iter().filter(|other| other.holder() == Some(holder)).map(Caller::consumer));
+        let jobs = Vec::from_iter(consumers.iter().flat_map(|consumer| self.leases().jobs_of(consumer)));
+        cx.io.spend((self.callers.len() + jobs.len()) as u64 * meter::TOPIC);
+        for job in jobs {
+            self.ledger.leases_mut().renew(job, cx.now());
+        }
+        self.advance(cx, topic);
+        Ok(HandlerOutcome::Done(Reply::Done))
     }
 
     /// Lets others reserve a message at once: ends its lease, or its delay.

@@ -10,15 +10,22 @@
 //! A job that is alone in its reply is a lone job, unless its last delivery ended with an ABORT. That names the job, so
 //! ordinary failures don't slow a worker down. Kafka's clients also release jobs that they have not begun.
 //!
+//! A lone job whose last worker has died is a *suspect*. A worker with several queues runs it alone among the jobs of
+//! all, because it would end those too (`broker/taking.rs`).
+//!
 //! Redis's consumers keep the jobs that have failed, so they would wait for ever. Only the first rule holds for them.
 
+use super::Queue;
 use super::callers::Callers;
 use super::ledger::LeaseTable;
 use crate::api::Reply;
 use crate::budget::meter;
 use crate::context::Context;
-use crate::operation::{Caller, HandlerOutcome, Operation, WakeCondition};
-use crate::ordered::OrderedSet;
+use crate::format::journal::Reason;
+use crate::operation::{Caller, Consumer, HandlerOutcome, Operation, WakeCondition};
+use crate::ordered::OrderedMap;
+use crate::partition::Partition;
+use crate::partition::topic::PartitionState;
 use crate::units::{Instant, Offset};
 
 /// How long a request waits while its worker has to finish jobs. Their confirmations may be queued behind it.
@@ -33,6 +40,7 @@ pub(crate) enum WorkerLoad {
     Nothing,
     Jobs,
     LoneJob,
+    Suspect,
 }
 
 impl WorkerLoad {
@@ -56,11 +64,11 @@ impl WorkerLoad {
     }
 }
 
-/// The lone jobs of one queue.
+/// The lone jobs of one queue, each with whether it is a suspect.
 ///
 /// Invariant: a job enters the set while a consumer has it, and stays as long as one has it. It may stay longer.
 #[derive(Default)]
-pub(super) struct LoneJobs(OrderedSet<Offset>);
+pub(super) struct LoneJobs(OrderedMap<Offset, bool>);
 
 impl LoneJobs {
     #[inline]
@@ -68,14 +76,14 @@ impl LoneJobs {
         self.0.is_empty()
     }
 
-    pub(super) fn add(&mut self, leases: &LeaseTable, job: Offset) {
+    pub(super) fn add(&mut self, leases: &LeaseTable, job: Offset, is_suspect: bool) {
         debug_assert!(leases.is_taken(job), "only a job that a consumer has is a lone job");
-        self.0.insert(job);
+        self.0.insert(job, is_suspect);
     }
 
     /// Forgets the jobs that no consumer has any more.
     pub(super) fn forget_ended(&mut self, leases: &LeaseTable) {
-        self.0.retain(|job| leases.is_taken(*job));
+        self.0.retain(|job, _| leases.is_taken(*job));
     }
 
     /// What the caller has, with the other connections of its worker. `requested_at`: see `Overdue::is_busy`.
@@ -90,8 +98,11 @@ impl LoneJobs {
         let of = |caller: &Caller| match leases.first_of(&caller.consumer()) {
             None if leases.overdue().is_busy(&caller.consumer(), requested_at, cx.now()) => WorkerLoad::Jobs,
             None => WorkerLoad::Nothing,
-            Some(offset) if self.0.contains(&offset) => WorkerLoad::LoneJob,
-            Some(_) => WorkerLoad::Jobs,
+            Some(offset) => match self.0.get(&offset) {
+                Some(true) => WorkerLoad::Suspect,
+                Some(false) => WorkerLoad::LoneJob,
+                None => WorkerLoad::Jobs,
+            },
         };
         let Some(worker) = caller.usage().worker else { return of(caller) };
         cx.io.spend(callers.len() as u64 * meter::ENTRY);
@@ -102,5 +113,80 @@ impl LoneJobs {
             other.usage().worker == Some(worker) && other.principal().name() == caller.principal().name()
         };
         callers.iter().filter(is_of_worker).map(of).fold(of(caller).max(least), WorkerLoad::max)
+    }
+}
+
+impl Queue {
+    /// Whether the next delivery to this worker is that of a lone job.
+    #[inline]
+    pub(in crate::partition) fn is_lone_job_due(
+        &self,
+        cx: &Context,
+        topic: &PartitionState,
+        worker: Option<u64>,
+        is_for_share_group: bool,
+    ) -> bool {
+        if !self.leases().has_due(worker, cx.now()) || self.is_paused(topic) {
+            return false;
+        }
+        let reason = self.leases().reason_of_next_if_alone(self.settings.deliveries_max(topic), worker, cx.now());
+        reason.is_some_and(|reason| reason != Reason::Aborted || is_for_share_group)
+    }
+
+    /// Whether the next delivery to this worker is that of a suspect.
+    pub(super) fn is_suspect_due(&self, cx: &Context, topic: &PartitionState, worker: Option<u64>) -> bool {
+        self.is_lone_job_due(cx, topic, worker, false)
+            && self.leases().reason_of_next_if_alone(self.settings.deliveries_max(topic), worker, cx.now())
+                == Some(Reason::Disconnected)
+    }
+
+    /// Whether any worker may have a lone job.
+    pub(in crate::partition) fn has_lone_jobs(&self) -> bool {
+        !self.lone_jobs.is_empty()
+    }
+
+    /// See [`LoneJobs::worker_load`].
+    pub(in crate::partition) fn worker_load(&self, cx: &Context, caller: &Caller, requested_at: Instant) -> WorkerLoad {
+        self.lone_jobs.worker_load(cx, self.leases(), &self.callers, caller, requested_at)
+    }
+
+    /// Whether the next reply has only one job. `own`: the reply with this consumer's own jobs from an offset on.
+    pub(in crate::partition) fn delivers_alone(
+        &self,
+        cx: &Context,
+        topic: &PartitionState,
+        own: Option<(Consumer, Offset)>,
+    ) -> bool {
+        match own {
+            Some((consumer, from)) => self.leases().is_claimed_alone(
+                &consumer,
+                from.max(topic.log.start()),
+                self.settings.deliveries_max(topic),
+            ),
+            None => self.is_lone_job_due(cx, topic, None, true),
+        }
+    }
+}
+
+/// What a TAKE asks of each log. `queue` is the folder of a work queue, which may be missing.
+impl Partition {
+    /// A suspect that waits for a limit must not hold up the other queues.
+    pub(crate) fn is_suspect_due(&self, cx: &Context, queue: &str, caller: &Caller) -> bool {
+        let worker = caller.usage().worker;
+        self.queues.find(queue).is_some_and(|queue| {
+            queue.is_suspect_due(cx, &self.topic, worker) && queue.can_deliver_to(cx, &self.topic, worker)
+        })
+    }
+
+    pub(crate) fn has_suspects(&self, queue: &str) -> bool {
+        self.queues.find(queue).is_some_and(|queue| queue.lone_jobs.0.values().any(|is_suspect| *is_suspect))
+    }
+
+    /// What the caller's worker has here. To other queues, only a suspect is more than an ordinary job.
+    pub(crate) fn load_for_other_queues(&self, cx: &Context, queue: &str, op: &Operation) -> WorkerLoad {
+        match self.queues.find(queue).map(|queue| queue.worker_load(cx, &op.caller, op.received)) {
+            Some(WorkerLoad::LoneJob) => WorkerLoad::Jobs,
+            load => load.unwrap_or_default(),
+        }
     }
 }

@@ -25,13 +25,13 @@
 //! | file | commands |
 //! |---|---|
 //! | `delivery.rs` | RESERVE and CLAIM |
-//! | `leases.rs` | CONFIRM, ABORT, RELEASE, REJECT, EXTEND, STEAL and BUSY |
+//! | `leases.rs` | CONFIRM, ABORT, RELEASE, REJECT, EXTEND, RENEW, STEAL and BUSY |
 //! | `acknowledgements.rs` | the same for share groups |
 //! | `waiting.rs` | CANCEL and PROMOTE, and what retries need |
 //! | `results.rs` | PROGRESS, and what results need |
 //! | `reset.rs` | moves and resets |
 //! | `lists.rs` | QUEUES, PENDING, WAITING, CONSUMERS, DONE and BACKLOGS |
-//! | `configure.rs` | CONFIGURE |
+//! | `configure.rs` | CONFIGURE and DECLARE |
 
 mod acknowledgements;
 mod backlog;
@@ -363,6 +363,9 @@ impl Queue {
     /// The queue or its topic is deleted. It finishes the work that it has begun.
     pub(super) fn retire(&mut self, cx: &mut Context, topic: &mut PartitionState) {
         self.log().retire(cx);
+        for caller in self.callers.iter() {
+            caller.usage().has_lost_queue = true;
+        }
         self.report_load(cx, topic);
         self.progress(cx, topic, LogProgress::FREE_SPACE);
     }

@@ -461,6 +461,16 @@ impl PartitionLabel {
                 source_line(out, &log.name, Some(log.index));
                 codec.encode(out, reply);
             }
+            (PartitionLabel::Taken(from), Reply::Messages { messages, .. }) if !messages.is_empty() => {
+                text(out, "FROM ", &from.log.name);
+                number(out, " partition=", from.log.index);
+                number(out, " part=", from.place);
+                number(out, " leaseMs=", from.lease_ms);
+                number(out, " timeoutMs=", from.timeout_ms);
+                number(out, " retryMs=", from.retry_ms);
+                text(out, " more=", if from.has_more { "yes\n" } else { "no\n" });
+                codec.encode(out, reply);
+            }
             (PartitionLabel::Parts(indexes), Reply::Committed { results: Some(_), .. }) => {
                 codec.encode(out, reply);
                 add_field(out, "partitions", indexes.iter().map(u32::to_string));

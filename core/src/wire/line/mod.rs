@@ -29,6 +29,7 @@ mod tests;
 mod transaction;
 mod verbs;
 mod words;
+mod workers;
 
 pub(super) use attributes::add_header;
 pub(crate) use encode::encode_reply;
@@ -340,6 +341,9 @@ impl LineCodec {
                 [DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS, RUN_TIMES, JOB_DETAILS, GUARDED_QUEUES, WORKER];
             let enabled = self.features.enable(&offered, rest.split(|byte| *byte == b' '));
             return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
+        }
+        if let Some(next) = workers::read(verb, rest, self.features.causes) {
+            return Some(next);
         }
         if let Some(failed) = failed::read_with(verb, rest, self.features, self.limits) {
             return Some(failed.map_or_else(Next::Refused, |failed| {

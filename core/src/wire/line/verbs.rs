@@ -4,7 +4,9 @@
 use super::names::{self, NameForm};
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number};
-use super::{failed, flows, job_story, kafka_groups, kafka_transactions, kafka_users, publish, schedules, transaction};
+use super::{
+    failed, flows, job_story, kafka_groups, kafka_transactions, kafka_users, publish, schedules, transaction, workers,
+};
 use crate::api::{Claim, Level, Request, SeekTo, WaitingKind, command};
 use crate::error::{Code, RequestError};
 use crate::queue_settings::{QueueSettings, with_redis_lease};
@@ -24,7 +26,7 @@ const TOPICS_MAX: usize = 100;
 type ReadWords = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, ReadWords); 54] = [
+static VERBS: [(Verb, ReadWords); 55] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -164,6 +166,9 @@ static VERBS: [(Verb, ReadWords); 54] = [
             Ok(command::Waiting { topic, group, kind, from, max }.into())
         },
     ),
+    (Verb { name: "RENEW", usage: "RENEW [@topic] <group>" }, |words| {
+        Ok(command::Renew { topic: words.topic()?, group: words.group()? }.into())
+    }),
     (Verb { name: "EXTEND", usage: "EXTEND [@topic] <group> <offset> <lease ms>|default" }, |words| {
         Ok(command::Extend {
             topic: words.topic()?,
@@ -361,6 +366,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
         .chain(&failed::VERBS)
         .chain(&flows::VERBS)
         .chain(&job_story::VERBS)
+        .chain([&workers::TAKE, &workers::DECLARE])
         .chain(&kafka_groups::VERBS)
         .chain(&kafka_transactions::VERBS)
         .chain([&kafka_users::VERB])

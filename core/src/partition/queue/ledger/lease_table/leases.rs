@@ -72,6 +72,13 @@ impl LeaseTable {
         self.insert(offset, Pending { since: now, state, ..pending });
     }
 
+    /// Begins a lease anew, with the length that the journal has for it.
+    pub(crate) fn renew(&mut self, offset: Offset, now: Instant) {
+        if let Some(kept) = self.pending.get(&offset).and_then(|pending| pending.state.delivery()?.kept) {
+            self.extend(offset, now, kept.lease_ms());
+        }
+    }
+
     /// What the journal has to keep after an extension by `lease_ms`. `None`: nothing new.
     pub(crate) fn kept_lease_with(&self, offset: Offset, lease_ms: u64) -> Option<KeptLease> {
         let before = self.pending.get(&offset)?.state.delivery()?.kept?;
