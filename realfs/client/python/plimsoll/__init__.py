@@ -7,9 +7,15 @@
         print(published.offset, published.level.name)
 
 `AsyncClient` has the same methods for asyncio. Threads can share a `Client`, and tasks an `AsyncClient`.
-`Worker` and `AsyncWorker` run a handler for each job of a work queue. See docs/python.md.
+`Worker` and `AsyncWorker` run a handler for each message of a work queue. See docs/python.md.
+`App` makes functions into jobs. See docs/python-jobs.md.
 """
 
+from ._app.adding import NewJob
+from ._app.app import App, AppWorker
+from ._app.current import CurrentJob, current_job
+from ._app.queue import Queue
+from ._app.status import AddedJob, JobStatus
 from ._arguments import NULL
 from ._asynchronous import AsyncClient
 from ._client import Client
@@ -17,12 +23,16 @@ from ._errors import (
     CannotConnect,
     ConnectionLost,
     Diverged,
+    JobFailed,
     LevelNotReached,
+    NoResult,
+    PartlyStored,
     PlimsollError,
     Refused,
     Reject,
     RetryLater,
     Unpublished,
+    WaitTimedOut,
 )
 from ._flows import Flow, FlowJob
 from ._jobs import DoneJob, JobStep, KeyBacklog, Pending, Waiting
@@ -36,17 +46,23 @@ from ._worker import AsyncWorker, Worker
 
 __all__ = [
     "NULL",
+    "AddedJob",
+    "App",
+    "AppWorker",
     "AsyncClient",
     "AsyncWorker",
     "CannotConnect",
     "Client",
     "Committed",
     "ConnectionLost",
+    "CurrentJob",
     "Diverged",
     "DoneJob",
     "Flow",
     "FlowJob",
     "Gap",
+    "JobFailed",
+    "JobStatus",
     "JobStep",
     "KafkaTransaction",
     "KafkaTransactionPartition",
@@ -54,19 +70,25 @@ __all__ = [
     "Level",
     "LevelNotReached",
     "Message",
+    "NewJob",
+    "NoResult",
+    "PartlyStored",
     "Pending",
     "PlimsollError",
     "Position",
     "Publication",
     "Published",
+    "Queue",
     "Refused",
     "Reject",
     "RetryLater",
     "Schedule",
     "Transaction",
     "Unpublished",
+    "WaitTimedOut",
     "Waiting",
     "Worker",
+    "current_job",
     "set_progress",
     "set_result",
     "should_stop",

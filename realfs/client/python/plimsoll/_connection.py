@@ -41,14 +41,14 @@ class Address:
 
 
 @dataclass(frozen=True)
-class WorkerSlot:
+class WorkerIdentity:
     """How the connection of a worker introduces itself."""
 
-    worker: int
+    number: int
     """The number that all connections of one worker share."""
     name: str
     token: int
-    """After a restart of the broker, a connection with this number gets the slot's leases back."""
+    """After a restart of the broker, a connection with this number gets the worker's leases back."""
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ class Options:
     failover: bool
     tls: ssl.SSLContext | None
     insecure: bool = False
-    slot: WorkerSlot | None = None
+    worker: WorkerIdentity | None = None
 
     def addresses(self) -> list[Address]:
         texts = _split(self.address) if isinstance(self.address, str) else list(self.address)

@@ -97,16 +97,16 @@ class Connector:
         return link, (yield from _or_close(link, requests.is_healthy(), timeout))
 
     def _open(self, address: Address, timeout: float) -> Steps[Link]:
-        slot, consumer = self.options.slot, self.options.consumer
+        worker, consumer = self.options.worker, self.options.consumer
         sign_in = self.options.sign_in()
         introduction = [] if consumer is None else [requests.introduce_consumer(consumer)]
-        if slot is not None:
-            introduction.append(requests.introduce_worker(slot.name, slot.token))
+        if worker is not None:
+            introduction.append(requests.introduce_worker(worker.name, worker.token))
         link: Link = yield Open(address, timeout)
         self._protect_password(link)
         if sign_in is not None:
             yield from _or_close(link, sign_in, timeout)
-        if not (yield from _or_close(link, requests.enable_features(None if slot is None else slot.worker), timeout)):
+        if not (yield from _or_close(link, requests.enable_features(None if worker is None else worker.number), timeout)):
             link.close()
             raise BrokerTooOld(f"the broker at {address} is older than this library; upgrade it to 0.8.0 or later")
         for request in introduction:

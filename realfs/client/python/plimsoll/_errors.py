@@ -86,3 +86,31 @@ class Diverged(PlimsollError):
         super().__init__(f"{address} lacks messages that were read before, and uses their offsets again; read again from offset {resume}")
         self.address = address
         self.resume = resume
+
+
+class JobFailed(PlimsollError):
+    """The job has ended without success. Its `state` says whether it has `failed`, or was `cancelled` or `replaced`."""
+
+    def __init__(self, message: str, state: str) -> None:
+        super().__init__(message)
+        self.state = state
+
+
+class NoResult(PlimsollError):
+    """The broker does not know the job, or no longer has its result."""
+
+
+class WaitTimedOut(PlimsollError, TimeoutError):
+    """The time of a wait is over. The jobs go on."""
+
+
+class PartlyStored(PlimsollError):
+    """`add_all` has failed after it had stored some jobs. `__cause__` is the first failure.
+
+    `stored` is in the order of the call. `None` stands for a job that has failed or was not sent.
+    """
+
+    def __init__(self, stored: list[Any], cause: Exception) -> None:
+        count = sum(job is not None for job in stored)
+        super().__init__(f"only {count} of {len(stored)} jobs are known to be stored, see .stored: {cause}")
+        self.stored = stored

@@ -37,6 +37,9 @@ class Level(IntEnum):
     """Enough copies on other disks have forced it. It survives the loss of a disk. Only a broker with copies can do this."""
 
 
+_LEVELS = dict(Level.__members__)
+
+
 @dataclass(frozen=True)
 class Published(Located):
     """A message was stored. Of a batch, `offset` is that of the first message."""
@@ -270,25 +273,49 @@ def ask_messages(verb: str, topic: str | None, words: Sequence[object], wait_ms:
     """A request whose reply has messages."""
 
     def reply(buffer: Buffer) -> Generator[None, None, list[Message | Gap]]:
-        found: list[Message | Gap] = []
-        partition, log = 0, _only_log(topic_name(topic))
-        while True:
-            line = yield from buffer.line()
-            if line.startswith(b"END "):
-                return found
-            if line.startswith(b"FROM "):
-                text = reply_after(line, "FROM ")
-                partition, log = partition_in(text), unquote(text.split(" ")[0])
-                continue
-            if line.startswith(b"GAP "):
-                first, end = line[4:].split(b" ")
-                found.append(Gap(int(first), int(end), partition, log))
-                continue
+        _, found = yield from read_messages(buffer, topic_name(topic))
+        return found
+
+    return Request(request_line(verb, topic, words), reply, wait_ms)
+
+
+def read_messages(buffer: Buffer, topic: str | None) -> Generator[None, None, tuple[dict[str, str], list[Message | Gap]]]:
+    """Also returns the fields of the last FROM line. Without a `topic` it is the reply to TAKE, which always has one."""
+    origin: dict[str, str] = {}
+    found: list[Message | Gap] = []
+    partition, log = 0, None if topic is None else _only_log(topic)
+    while True:
+        line = yield from buffer.line()
+        if line.startswith(b"END "):
+            return origin, found
+        if line.startswith(b"FROM "):
+            text = reply_after(line, "FROM ")
+            origin, log = fields(text), unquote(text.partition(" ")[0])
+            partition = int(origin.get("partition", 0))
+            if topic is None and "#" not in log:
+                log = _only_log(log)
+        elif line.startswith(b"GAP "):
+            first, end = line[4:].split(b" ")
+            found.append(Gap(int(first), int(end), partition, log))
+        else:
             words = reply_after(line, "MSGX ").split(" ")
             value = yield from buffer.take(int(words[1]))
             found.append(_message(partition, log, int(words[0]), value, words[2:]))
 
-    return Request(request_line(verb, topic, words), reply, wait_ms)
+
+def pipelined(requests: Sequence[Request[T]]) -> Request[list[T | Refused]]:
+    """Several requests in one write. Each has its own outcome."""
+
+    def reply(buffer: Buffer) -> Generator[None, None, list[T | Refused]]:
+        outcomes: list[T | Refused] = []
+        for request in requests:
+            try:
+                outcomes.append((yield from request.read(buffer)))
+            except Refused as refused:
+                outcomes.append(refused)
+        return outcomes
+
+    return Request(b"".join([request.data for request in requests]), reply, has_id=all(request.has_id for request in requests))
 
 
 def _only_log(topic: str) -> str | None:
@@ -407,15 +434,18 @@ def id_words(id: Id | None) -> list[str]:
 
 
 def _publish(verb: str, topic: str | None, level: Level | None, words: Sequence[object], body: bytes, has_id: bool) -> Request[Published]:
-    request = ask(verb, topic, [level_word(level), *words], "OK ", published)
-    return Request(request.data + body + b"\n", request.read, has_id=has_id)
+    return Request(request_line(verb, topic, [level_word(level), *words]) + body + b"\n", read_published, has_id=has_id)
+
+
+def read_published(buffer: Buffer) -> Generator[None, None, Published]:
+    return published(reply_after((yield from buffer.line()), "OK "))
 
 
 def published(text: str) -> Published:
     offset, level, *words = text.split(" ")
-    return Published(int(offset), reached_level(level), "duplicate=yes" in words, partition=partition_in(text))
+    return Published(int(offset), reached_level(level), "duplicate=yes" in words, partition=partition_in(text) if words else 0)
 
 
 def reached_level(word: str) -> Level:
     """A newer broker may have more levels. They include DURABLE."""
-    return Level.__members__.get(word, Level.DURABLE)
+    return _LEVELS.get(word, Level.DURABLE)

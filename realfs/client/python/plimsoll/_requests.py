@@ -194,6 +194,13 @@ def confirm(
     return [_ask_about("CONFIRM", group, target, words, "CONFIRMED ", lambda _: None) for target in by_log(offsets)]
 
 
+def confirm_delivered(topic: str, queue: str, jobs: Sequence[Message], result: bytes | None) -> Request[None]:
+    """For a worker, whose jobs are of one log and need no checks."""
+    log, partition = jobs[0]._log, jobs[0].partition
+    positions = [f"{partition}:{job.offset}" if log is None else job.offset for job in jobs]
+    return ask("CONFIRM", log or topic, [escaped(queue), *positions, *_result(result)], "CONFIRMED ", lambda _: None)
+
+
 def _result(result: Text | None) -> list[str]:
     """The broker decides about one that is too large, because the queue may ignore results."""
     if result is None:

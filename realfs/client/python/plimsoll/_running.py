@@ -1,4 +1,4 @@
-"""What a worker's handler and its slot tell each other while a job runs."""
+"""What a worker's handler and its worker tell each other while a job runs."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def should_stop() -> bool:
 
 
 def set_progress(text: str) -> None:
-    """In a worker's handler: tells how far the job is, such as "3 of 10". The worker sends the latest text about once a second."""
+    """In a worker's handler: tells how far the job is, such as "3 of 10". The worker sends the latest text within 0.1 s."""
     if not isinstance(text, str):
         raise TypeError(check.wrong("text", "a str, such as '3 of 10'", text))
     _run("set_progress").progress = text

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-import selectors
+import select
 import socket
 import ssl
 import threading
@@ -21,8 +21,6 @@ CHUNK_BYTES = 1 << 16
 POLL_MAX = 1.0
 """Bounds the delay when a signal handler or a KeyboardInterrupt makes a thread miss its wake-up."""
 WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
-# select() fails for descriptors above 1023, and Windows has no poll().
-Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 
 
 class ThreadDriver:
@@ -179,9 +177,12 @@ def _wait(lock: threading.RLock, signal: Signal, timeout: float) -> None:
 
 def is_ready(descriptor: int, timeout: float, writes: bool = False) -> bool:
     """Waits until a socket can be read, or written."""
-    with Selector() as selector:
-        selector.register(descriptor, selectors.EVENT_READ | (selectors.EVENT_WRITE if writes else 0))
-        return bool(selector.select(timeout))
+    # select() fails for descriptors above 1023, and Windows has no poll().
+    if not hasattr(select, "poll"):
+        return any(select.select([descriptor], [descriptor] * writes, [], timeout))
+    poll = select.poll()
+    poll.register(descriptor, select.POLLIN | (select.POLLOUT if writes else 0))
+    return bool(poll.poll(timeout * 1000))
 
 
 def _connect(step: Open, tls: ssl.SSLContext | None) -> socket.socket:

@@ -81,7 +81,10 @@ class Transaction:
         """Publishes a message. Its key chooses the partition."""
         id = None if self._has_publish else self._id
         message = Publication(value, key, headers, sent_ms, delay, at, priority=priority, flow=flow)
-        self._parts.append(publish(topic, Level.DURABLE, message, id))
+        return self._add(publish(topic, Level.DURABLE, message, id))
+
+    def _add(self, publication: Request[Any]) -> Transaction:
+        self._parts.append(publication)
         self._has_publish, self._committed_at = True, -math.inf
         return self
 
@@ -94,6 +97,12 @@ class Transaction:
         """Acknowledges all messages up to and including `offset`. If they are all acknowledged already, the transaction is refused."""
         self._parts.append(requests.ack(topic, group, offset))
         return self
+
+    def copy(self) -> Transaction:
+        """A transaction with the same id and the same parts, to which you can add others."""
+        other = Transaction(id=self._id)
+        other._parts, other._has_publish = list(self._parts), self._has_publish
+        return other
 
 
 def copy_results(returned: object, begun: float) -> Transaction | None:
@@ -109,11 +118,7 @@ def copy_results(returned: object, begun: float) -> Transaction | None:
         return None
     if any(part.group is not None for part in returned._parts):
         raise ValueError("the handler's transaction can only publish; the worker adds the confirmation of the job")
-    if not returned._has_publish:
-        return None
-    results = Transaction(id=returned._id)
-    results._parts, results._has_publish = list(returned._parts), True
-    return results
+    return returned.copy() if returned._has_publish else None
 
 
 def commit(transaction: Transaction, level: Level | None) -> Request[Committed]:

@@ -13,7 +13,7 @@ from typing import Any, TypeVar, cast
 
 from ._connection import Address
 from ._link import Link, Signal
-from ._sockets import is_ready
+from ._sockets import CHUNK_BYTES, is_ready
 from ._steps import Invoke, Open, Receive, Refresh, Step, Steps
 
 T = TypeVar("T")
@@ -59,12 +59,14 @@ class TaskDriver:
         return await _wait(step.call if isinstance(step, Receive) else step.signal, step.timeout)
 
 
-class TransportLink(Link, asyncio.Protocol):
+class TransportLink(Link, asyncio.BufferedProtocol):
     def __init__(self, address: Address) -> None:
         super().__init__(address)
         self._loop = asyncio.get_running_loop()
         self._pid = os.getpid()
         self._transport: asyncio.Transport | None = None
+        # Otherwise the loop maps 256 KiB of new memory for each read.
+        self._chunk = memoryview(bytearray(CHUNK_BYTES))
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
@@ -76,8 +78,11 @@ class TransportLink(Link, asyncio.Protocol):
         elif self.address.unix is None and transport.get_extra_info("sockname") == transport.get_extra_info("peername"):
             self.close("nobody listens there")
 
-    def data_received(self, data: bytes) -> None:
-        self.feed(data)
+    def get_buffer(self, sizehint: int) -> memoryview:
+        return self._chunk
+
+    def buffer_updated(self, nbytes: int) -> None:
+        self.feed(self._chunk[:nbytes].tobytes())
 
     def eof_received(self) -> None:
         self.close("the broker closed it")

@@ -192,11 +192,11 @@ class Threads(WorkerCase):
         running = self.work(self.hold, self.connect(consumer="named"), lease_ms=3_600_000)
         wait_until(lambda: self.started)
         self.broker.kill()
-        with mock.patch("plimsoll._slot.PATIENCE_AT_STOP", 0):
+        with mock.patch("plimsoll._work.dispatcher.PATIENCE_AT_STOP", 0):
             self.worker.stop()
             self.gate.set()
             running.result(PATIENCE)
-        self.assertIn("the lease of job 0 is lost", self.logged[0])
+        self.assertIn("the lease of job 0 is lost", self.logged[-1])
 
     def test_a_lost_lease_is_logged(self):
         self.client.publish("x")
@@ -209,13 +209,12 @@ class Threads(WorkerCase):
         self.assertGreater(len(self.started), 1)
 
     def test_a_gap_is_logged_and_a_refused_confirm_is_repeated(self):
-        settings = "CONFIGURED lease-ms=600000 retry-ms=0"
-        job = "GAP 0 5\nMSGX 5 1 time=1 deliveries=1\nx\nEND 1"
-        sent = self.script("OPENED 0 old", settings, job, "ERR DISK_FULL full", "EXTENDED 5", "CONFIRMED 1")
+        job = "FROM default partition=0 part=1 leaseMs=600000 timeoutMs=0 retryMs=0 more=no\nGAP 0 5\nMSGX 5 1 time=1 deliveries=1\nx\nEND 1"
+        sent = self.script("OPENED 0 old", job, "ERR DISK_FULL full", "EXTENDED 5", "CONFIRMED 1")
         self.work(lambda job: self.worker.stop(), self.connect(), topic="default").result(PATIENCE)
         self.assertEqual(self.logged, ["queue q of topic default: jobs 0 to 4 were removed before they were done"])
         confirm = b"CONFIRM @default q 0:5\n"
-        self.assertEqual(sent[3:], [confirm, b"EXTEND @default q 0:5 600000\n", confirm])
+        self.assertEqual(sent[2:], [confirm, b"EXTEND @default q 0:5 600000\n", confirm])
 
     def test_a_misspelt_queue_is_logged_or_refused(self):
         self.client.publish_batch(["x", "y"])

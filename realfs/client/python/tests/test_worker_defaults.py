@@ -19,7 +19,7 @@ class Threads(WorkerCase):
         self.work(self.hold, concurrency=3)
         wait_until(lambda: self.started)
         self.restart()
-        wait_until(lambda: self.count("waiting") == 2)
+        wait_until(lambda: self.count("waiting") == 1)
         self.gate.set()
         wait_until(lambda: self.count("confirmed") == 1)
         self.assertEqual(self.started, [(0, 1)])

@@ -147,7 +147,7 @@ class Threads(WorkerCase):
         self.client.alter("out", capacity_bytes=100_000)
         self.client.publish("a")
         self.gate.set()
-        with mock.patch("plimsoll._slot.SILENT_WAIT", 0):
+        with mock.patch("plimsoll._work.holdings.SILENT_WAIT", 0):
             running = self.work(self.echo)
             self.wait_for_log("job 0 waits for room: OVER_CAPACITY")
         self.client.alter("out", capacity_bytes="default")

@@ -21,7 +21,9 @@ class StartError(RuntimeError):
 
 
 def program() -> Path:
-    """The program that came with this package. It need not be on the PATH."""
+    """That of the variable `PLIMSOLL_BIN`, or else the one that came with this package. It need not be on the PATH."""
+    if named := os.environ.get("PLIMSOLL_BIN"):
+        return Path(named)
     for file in importlib.metadata.files("plimsoll-broker") or []:
         if file.name == "plimsoll":
             return Path(str(file.locate())).resolve()

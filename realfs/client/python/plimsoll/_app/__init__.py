@@ -1,0 +1,1 @@
+"""Functions as jobs: `App` and what belongs to it."""

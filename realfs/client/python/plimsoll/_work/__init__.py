@@ -1,0 +1,1 @@
+"""The machinery of all workers: `Worker`, `AsyncWorker` and `App.work`."""
