@@ -21,6 +21,9 @@ jobs:
         with:
           persist-credentials: false
       - uses: azure/setup-helm@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: apt-get update && apt-get install -y buildah gh python3-venv
       - run: realfs/package/build release "$GITHUB_REF_NAME"
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." target/packages/*
