@@ -41,8 +41,9 @@ class Workload:
             has_id, headers = draw.random() < 0.7, draw.choice([(), (("to", "a b=%20é"),)])
             if not self.client.has_attributes:
                 has_id, headers = False, ()
+            quote = '"' * self.client.has_json_values
             messages = [
-                Message(f"{producer}.{sequence} café {draw.getrandbits(32):x}", headers, (producer, sequence) if has_id else None)
+                Message(f"{quote}{producer}.{sequence} café {draw.getrandbits(32):x}{quote}", headers, (producer, sequence) if has_id else None)
                 for sequence in itertools.islice(sequences, draw.choice([1, 1, 1, 3, 8]))
             ]
             if not self.publish(messages):

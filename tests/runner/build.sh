@@ -48,7 +48,8 @@ build_injecting_broker() {
 }
 
 build_tools() {
-    cargo build --locked --workspace --examples --bin consume-into-postgres --bin end-to-end-bridge --bin kill-loop
+    cargo build --locked --workspace --examples --bin consume-into-postgres --bin end-to-end-bridge --bin kill-loop \
+        --bin scenario-worker
 }
 
 build_release() {

@@ -27,7 +27,7 @@ use std::process::Command;
 
 /// A command that can run cargo. Cargo tells a test about its package by variables, and some build scripts look at these. So without
 /// this, such a dependency would be compiled again, and once more by the next cargo outside of the test.
-pub fn command(program: &str) -> Command {
+pub fn command(program: impl AsRef<std::ffi::OsStr>) -> Command {
     let mut command = Command::new(program);
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("CARGO_PKG_") || name.to_string_lossy().starts_with("CARGO_MANIFEST_") {

@@ -33,7 +33,7 @@ fn blocks_of(page: &Path) -> Vec<Block> {
 /// The file of the repository that a block shows.
 fn file_of(block: &Block) -> Option<PathBuf> {
     let (language, path) = block.info.split_once(' ')?;
-    ["python", "rust", "java", "go", "javascript", "sh", "yaml", "properties"]
+    ["python", "rust", "java", "go", "javascript", "typescript", "sh", "yaml", "properties"]
         .contains(&language)
         .then(|| workspace().join(path))
 }
@@ -163,6 +163,7 @@ pages_with_commands! {
     commands_of_http: "docs/http.md",
     commands_of_kafka_acls: "docs/kafka-acls.md",
     commands_of_monitoring: "docs/monitoring.md",
+    commands_of_node: "docs/node.md",
     commands_of_pair: "docs/pair.md",
     commands_of_pair_reference: "docs/pair-reference.md",
     commands_of_partitions: "docs/partitions.md",
@@ -171,6 +172,7 @@ pages_with_commands! {
     commands_of_production: "docs/production.md",
     commands_of_publishing: "docs/publishing.md",
     commands_of_python: "docs/python.md",
+    commands_of_python_jobs: "docs/python-jobs.md",
     commands_of_redis: "docs/redis.md",
     commands_of_repair: "docs/repair.md",
     commands_of_job_keys: "docs/job-keys.md",
@@ -266,6 +268,11 @@ impl Shell {
         std::fs::create_dir(&work).expect("an empty directory");
         // In a terminal, curl shows no progress.
         std::fs::write(scratch.path().join(".curlrc"), "silent\n").expect("a new file");
+        // As if the TypeScript library was installed, above the directory that the commands see.
+        let scope = scratch.path().join("node_modules/@plimsoll-broker");
+        std::fs::create_dir_all(&scope).expect("an empty directory");
+        std::os::unix::fs::symlink(workspace().join("realfs/client/typescript"), scope.join("client")).expect("a name");
+        std::fs::write(scratch.path().join("package.json"), r#"{"type": "module"}"#).expect("a new file");
         let mut child = plimsoll_tests::command("bash")
             .args(["--noprofile", "--norc"])
             .current_dir(&work)
@@ -278,6 +285,7 @@ impl Shell {
             // As if the library was installed.
             .env("PYTHONPATH", workspace().join("realfs/client/python"))
             .env("PYTHONDONTWRITEBYTECODE", "1")
+            .env("NODE_OPTIONS", "--conditions=plimsoll-source")
             .env("CARGO_TERM_QUIET", "true")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -31,6 +31,7 @@ mod import_kcat;
 mod inputs;
 mod job_commands;
 mod job_defaults;
+mod job_libraries;
 mod job_results;
 mod kafka_sign_in;
 mod kept_directories;

@@ -1,6 +1,6 @@
 """Every client of the check. To add one, subclass `base.Client` and name it here. A new port also needs a line in `broker.LISTENERS`."""
 
-from . import cli, http, kafka, python, redis, rust, share
+from . import cli, http, kafka, python, redis, rust, share, typescript
 
 CLIENTS = {
     "rust-threads": rust.Threads,
@@ -8,6 +8,7 @@ CLIENTS = {
     "rust-publisher": rust.Publisher,
     "python-threads": python.Threads,
     "python-tasks": python.Tasks,
+    "typescript": typescript.Typescript,
     "cli": cli.Cli,
     "cli-exec": cli.Exec,
     "http": http.Http,

@@ -35,6 +35,8 @@ class Client:
     may_resend = False
     # Whether its messages can have headers and ids.
     has_attributes = True
+    # Whether its queues take only JSON.
+    has_json_values = False
     is_downloaded = False
 
     @classmethod
