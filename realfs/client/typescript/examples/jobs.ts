@@ -22,7 +22,8 @@ export function shopJobs(broker: Broker) {
   ];
   return {
     bill: (number: number) => invoices.add(number, { id: `invoice-${number}` }),
-    importAll: (key: string, skus: string[]) => imports.addAll(skus.map((data) => ({ data, key, id: `${key}/${data}` }))),
+    importAll: (key: string, skus: string[]) =>
+      imports.addAll(skus.map((data) => ({ data, key, id: `${key}/${data}` }))),
     changed: (doc: string, version: number) => reindex.add({ doc, version }, { key: doc }),
     bind: (title: string, numbers: number[]) =>
       books.add(title, { id: title, after: pages.jobs(numbers.map((data) => ({ data }))) }),

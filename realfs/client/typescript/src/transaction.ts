@@ -26,7 +26,7 @@ export class Transaction {
     this.#client = client;
   }
 
-  add<Data>(queue: Queue<Data, unknown>, data: NoInfer<Data>, options: MessageOptions = {}): this {
+  add<Data, Result>(queue: Queue<Data, Result>, data: NoInfer<Data>, options: MessageOptions = {}): this {
     if (!(queue instanceof Queue)) throw wrong("the first argument", "a queue from broker.queue()", queue);
     onlyKnown("add in a transaction", options, MESSAGE_OPTIONS);
     this.#publications.push(queue.publication(data, options));

@@ -71,7 +71,7 @@ export class Job<Data> {
   }
 
   /** Adds a job together with this one's result: once, and only if the handler succeeds. */
-  add<Other>(queue: Queue<Other, unknown>, data: NoInfer<Other>, options?: MessageOptions): void {
+  add<Other, Result>(queue: Queue<Other, Result>, data: NoInfer<Other>, options?: MessageOptions): void {
     this.#transaction().add(queue, data, options);
   }
 
@@ -81,7 +81,7 @@ export class Job<Data> {
   }
 
   /** In a follow-up: the results of its jobs in this queue. Jobs without an id of their own keep their order. */
-  async results<Result>(queue: Queue<never, Result>): Promise<Result[]> {
+  async results<Other, Result>(queue: Queue<Other, Result>): Promise<Result[]> {
     if (this.flow === undefined) throw new Reject("this job has no results to read; add it with the option after");
     const topic = decoded(queue.declaration.topic);
     const jobs = await flowResults(this.#client, this.flow);
