@@ -8,6 +8,7 @@ const broker = connect(address, { log() {}, retryFor: "5s" });
 const topic = broker.topic(name);
 const consumer = topic.consumer("group");
 const fetched = new Map<number, Message>();
+const queue = broker.queue<string>("work", { topic: name, lease: "2s", retry: 10, maxDeliveries: "off" });
 const worked: [number, string][] = [];
 let isWorking = false;
 
@@ -28,13 +29,13 @@ const calls = {
   /** The jobs that the worker has run since the last call. */
   async worked() {
     if (!isWorking) {
-      const queue = broker.queue<string>("work", { topic: name, lease: "2s", retry: 10, maxDeliveries: "off" });
       const handler = queue.handle((job) => void worked.push([Number(job.position.split(":")[1]), job.data]));
       broker.work(handler, { concurrency: 3 });
     }
     isWorking = true;
     return worked.splice(0);
   },
+  isDone: async (offset: number) => (await queue.get(`0:${offset}`))?.state === "done",
 };
 
 for await (const line of createInterface({ input: process.stdin })) {

@@ -1,11 +1,17 @@
 """The TypeScript library, through bridges/typescript.mts."""
 
 import json
+import threading
 import time
 
 from ledger import Receipt
 
 from .base import ROOT, WAIT_MS, Bridge, Client, id_text
+
+# The time for which a reply can be on its way, through a proxy that delays it.
+ASKED_BEFORE = 5
+# Two workers can have run the same job.
+TELLING = threading.Lock()
 
 
 class Typescript(Client):
@@ -17,8 +23,12 @@ class Typescript(Client):
     def open(self):
         program = ROOT / "tests/end_to_end/bridges/typescript.mts"
         self.bridge = Bridge(self.lane.processes.start("node", program, self.lane.proxy.address, self.topic))
+        self.called, self.unsettled, self.queue_history = time.monotonic(), set(), None
 
     def close(self):
+        # The queue can be empty before the last jobs of the worker were collected.
+        if self.queue_history is not None:
+            self.work(self.queue_history)
         self.bridge.close()
 
     def publish(self, messages):
@@ -34,9 +44,18 @@ class Typescript(Client):
         self.bridge.call("ack", offset)
 
     def work(self, queue):
-        """The worker settles its jobs by itself, and tells nobody. The check waits until the queue has confirmed all."""
+        """The worker settles its jobs by itself, so a job counts as confirmed when a lookup says that it is done."""
+        self.queue_history = queue
+        asked, self.called = self.called - ASKED_BEFORE, time.monotonic()
         for offset, data in self.bridge.call("worked"):
-            queue.processed(offset, as_stored(data), time.monotonic())
+            queue.processed(offset, as_stored(data), asked)
+            self.unsettled.add(offset)
+        for offset in sorted(self.unsettled):
+            if self.bridge.call("isDone", offset):
+                self.unsettled.remove(offset)
+                with TELLING:
+                    if all(done.offset != offset for done in queue.dones):
+                        queue.done(offset)
 
 
 def as_stored(data):

@@ -15,7 +15,7 @@ from ._app.adding import NewJob
 from ._app.app import App, AppWorker
 from ._app.current import CurrentJob, current_job
 from ._app.queue import Queue
-from ._app.status import AddedJob, JobStatus
+from ._app.status import AddedJob, DeadLetter, JobStatus
 from ._arguments import NULL
 from ._asynchronous import AsyncClient
 from ._client import Client
@@ -56,6 +56,7 @@ __all__ = [
     "Committed",
     "ConnectionLost",
     "CurrentJob",
+    "DeadLetter",
     "Diverged",
     "DoneJob",
     "Flow",

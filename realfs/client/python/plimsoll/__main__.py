@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import importlib
 import logging
+import signal
 import sys
 
 from ._app.app import App
@@ -45,6 +46,8 @@ def main() -> None:
         worker.run()
     except PlimsollError as error:
         sys.exit(f"plimsoll: {error}")
+    except KeyboardInterrupt:
+        sys.exit(128 + signal.SIGINT)
 
 
 if __name__ == "__main__":

@@ -16,6 +16,8 @@ from ._protocol import Buffer, Level, Published, Request
 TLS_REFUSALS = (b"ERR DENIED this port requires TLS", b"\x15\x03")
 """How a TLS port answers a plain connection, before it can ask for causes. A proxy may send a TLS alert."""
 
+JUST_HEARD = 0.0005
+
 
 class TlsRequired(ConnectionError):
     """The client has no TLS, and the port requires it."""
@@ -80,6 +82,10 @@ class Link(ABC):
     @abstractmethod
     def _disconnect(self) -> None:
         """Closes the socket, without blocking."""
+
+    def is_just_heard(self) -> bool:
+        """Then a look at whether the broker has closed the connection would only cost time."""
+        return time.monotonic() - self.received_at < JUST_HEARD
 
     def send[T](self, request: Request[T]) -> Call[T]:
         call = Call(self, request)

@@ -16,8 +16,6 @@ from ._steps import Refresh, Steps, Wait, sleep
 
 T = TypeVar("T")
 
-JUST_HEARD = 0.0005
-"""A connection that has answered so lately needs no look at whether the broker has closed it."""
 CHECK_INTERVAL = 5.0
 """How often a client with several addresses asks its broker whether it still is the one that serves."""
 
@@ -86,9 +84,9 @@ class Session:
 
     def connect(self, since: float | None = None) -> Steps[Link]:
         """A link that is not known to be broken. `retry_for` counts from `since`, or from now."""
-        begun = time.monotonic()
-        if self._link is not None and self._link.error is None and begun - self._link.received_at > JUST_HEARD:
+        if self._link is not None and self._link.error is None:
             yield Refresh(self._link)
+        begun = time.monotonic()
         while True:
             self._check_open()
             self._drop_failed_link()

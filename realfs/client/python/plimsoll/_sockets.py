@@ -118,7 +118,7 @@ class SocketLink(Link):
                     self._polled.set()
 
     def refresh(self) -> None:
-        if self._reader is None:
+        if self._reader is None and not self.is_just_heard():
             self._transfer()
 
     def _transfer(self) -> None:

@@ -7,10 +7,11 @@ Only one generator of a client runs at a time, so the code between two yields ne
 from __future__ import annotations
 
 import math
+import time
 from collections import OrderedDict
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from ._connection import Address
 from ._link import Call, Link, Signal
@@ -62,6 +63,26 @@ Steps = Generator[Step, Any, T]
 
 def sleep(seconds: float) -> Wait:
     return Wait(Signal(), seconds)
+
+
+def until[T](deadline: float, steps: Steps[T], error: Exception) -> Steps[T]:
+    """Cancels the steps at the deadline, and raises the error."""
+    result, failure = None, None
+    try:
+        while True:
+            step = steps.send(result) if failure is None else steps.throw(failure)
+            if (left := deadline - time.monotonic()) <= 0:
+                raise error
+            if isinstance(step, (Open, Receive, Wait)):
+                step.timeout = min(step.timeout, left)
+            try:
+                result, failure = (yield step), None
+            except Exception as raised:  # noqa: BLE001 (the steps handle it, or raise it again)
+                failure = raised
+    except StopIteration as done:
+        return cast(T, done.value)
+    finally:
+        steps.close()
 
 
 class Semaphore:

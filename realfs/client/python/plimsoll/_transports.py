@@ -94,6 +94,8 @@ class TransportLink(Link, asyncio.BufferedProtocol):
     async def refresh(self) -> None:
         if self._loop is not asyncio.get_running_loop():
             self.close("its event loop no longer runs")
+        if self.is_just_heard():
+            return
         # The application may have blocked the loop since the broker closed the connection.
         while self.error is None and not self.calls and (self._socket.fileno() < 0 or is_ready(self._socket.fileno(), 0)):
             await asyncio.sleep(0)

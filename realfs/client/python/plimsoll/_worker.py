@@ -47,7 +47,9 @@ class BaseWorker:
         else:
             raise RuntimeError(f"run would block the event loop of this thread; use {alternative}, or call it in another thread")
         # Threads run only the handlers. One event loop does the rest for all of them, so a busy handler can't hold up its own lease.
-        asyncio.run(self._run(signals))
+        # Within the loop, asyncio would take the second SIGINT, which could then not interrupt a handler that blocks.
+        with stop_on_signal(self.stop) if signals else nullcontext():
+            asyncio.run(self._run(signals=False))
 
 
 class MessageWorker[Result](BaseWorker):

@@ -28,6 +28,7 @@ def running(app: App, *, concurrency: int = 4, work: bool = True) -> Iterator[Br
         broker = stack.enter_context(Broker())
         stack.callback(app._redirect, None)
         app._redirect(broker.address)
+        app._set_up()
         if work:
             worker = app.worker(concurrency=concurrency)
             stack.callback(stack.enter_context(ThreadPoolExecutor(1)).submit(worker.run).result)

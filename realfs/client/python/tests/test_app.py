@@ -11,7 +11,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from plimsoll import App, JobFailed, NoResult, PartlyStored, Reject, RetryLater, WaitTimedOut, current_job, set_progress
+from plimsoll import App, JobFailed, NoResult, PartlyStored, Refused, Reject, RetryLater, WaitTimedOut, current_job, set_progress
 
 from .support import PATIENCE, Case, wait_until
 
@@ -59,6 +59,9 @@ class Jobs(Case):
         self.assertEqual(render.find("7:1").result(), ["7:1", "é b", "c=%d", 17, 1, {"colour": "red"}])
         self.assertIsNone(render.find("other").status())
         self.assertRaises(NoResult, render.find("other").result)
+        self.app.client.delete(render.name)
+        render.add(18)
+        self.assertIsNone(job.status())
 
     def test_what_is_no_json_or_rejected_is_a_dead_letter_at_once(self):
         results = {"set": {1}, "nan": float("nan"), "large": "x" * 300_000}
@@ -75,7 +78,7 @@ class Jobs(Case):
             self.app.client.publish(value, topic="q")
         self.work()
         self.app.wait_until_idle()
-        errors = [dict(letter.headers)["dead-error"].decode() for letter in q.failed()]
+        errors = [letter.error for letter in q.failed()]
         expected = ["result is no JSON"] * 2 + ["large", "no such address", "data is no JSON", "JSON object", "data is no JSON"]
         self.assertEqual([sum(part in error for error in errors) for part in expected], [2, 2, 1, 1, 2, 1, 2], errors)
         self.assertRaisesRegex(JobFailed, "no such address", q.find("reject").result)
@@ -121,6 +124,7 @@ class Jobs(Case):
 
         job = add("book")
         self.assertEqual((add("book").duplicate, job.status().state), (True, "blocked"))
+        self.assertRaisesRegex(Refused, "another follow-up", book.options(id="book", after=[page.job(7)]).add)
         add("cancelled")
         self.assertTrue(book.cancel("cancelled"))
         self.work(concurrency=8)
@@ -128,6 +132,45 @@ class Jobs(Case):
         self.assertRaisesRegex(JobFailed, "cancelled", book.find("cancelled").result)
         self.app.wait_until_idle()
         self.assertEqual(len(self.app.client.done("page", topic="page")), 31)
+
+    def test_a_follow_up_never_waits_in_vain(self):
+        @self.app.queue(max_deliveries=1)
+        def q(number):
+            return current_job().results(q) if number is None else 1 / number
+
+        old = q.options(id="old")
+        old.add(1)
+        self.assertRaisesRegex(JobFailed, "a job was refused", q.options(id="refused", after=[q.job(2), old.job(1)]).add, None)
+        self.assertEqual(q.find("refused").status().state, "cancelled")
+        job = q.options(id="all", after=[q.job(1), q.job(0)]).add(None)
+        self.work()
+        self.assertRaisesRegex(JobFailed, "skip_failed", job.result)
+        q.skip_failed("all")
+        self.assertEqual(job.result(), [1])
+        self.assertEqual(q.options(id="old", after=[q.job(2)]).add(None).result(), [0.5])
+
+    def test_a_wait_keeps_its_timeout_while_the_broker_is_away(self):
+        job = self.app.queue("q")(lambda: None).add()
+        self.broker.process.send_signal(signal.SIGSTOP)
+        self.assertRaisesRegex(WaitTimedOut, "the broker has not said", job.result, 0.01)
+        self.broker.kill()
+        self.assertRaisesRegex(WaitTimedOut, "the broker has not said", asyncio.run, job.result_async(0.01))
+        self.broker.start()
+        self.assertEqual(job.status().state, "ready")
+
+    def test_a_queue_that_is_created_again_gets_its_settings_and_a_stop_leaves_a_function_that_hangs(self):
+        gate = threading.Event()
+        self.addCleanup(gate.set)
+        q = self.app.queue("q", timeout=0.1)(lambda: gate.wait())
+        q.counts()
+        self.work()
+        wait_until(lambda: self.app.client.queues("q")[0]["waiting"] == "1")
+        self.app.client.delete("q", "q")
+        self.assertRaisesRegex(Refused, "NO_GROUP", q.counts)
+        self.app.client.create_queue("q", topic="q")
+        wait_until(lambda: self.app.client.configure("q", topic="q").get("timeout-ms") == "100")
+        job = q.add()
+        wait_until(lambda: job.status().error)
 
     def test_p33_a_declaration_leaves_an_operators_edit_and_a_worker_sets_the_schedules(self):
         def declared(**settings):

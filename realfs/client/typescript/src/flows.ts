@@ -1,9 +1,10 @@
 // Flows: a follow-up job that the broker adds when a set of jobs is done (P32).
 
+import { createHash } from "node:crypto";
 import { nameWord, word } from "./arguments.ts";
 import type { Client } from "./client.ts";
 import type { Declaration } from "./declaration.ts";
-import { isRefusal } from "./errors.ts";
+import { isRefusal, JobFailed, PartlyStored } from "./errors.ts";
 import type { Message } from "./messages.ts";
 import { attributes, type Publication, type PublishOptions, storeAll } from "./publishing.ts";
 import { decoded, type Fields, fields } from "./replies.ts";
@@ -56,11 +57,27 @@ export async function addFlow(client: Client, followUp: FollowUp): Promise<boole
   const flow = `FLOW ${nameWord("id", name)}`;
   const queues = [...new Set(after.map((set) => ` queue=${set.declaration.queue}`))].join("");
   const terms = `on-failure=${word("onFailure", followUp.onFailure)}${queues}${attributes(followUp.options)}`;
-  const open = { data: `${flow} open @${declaration.topic} ${terms} value=${word("data", followUp.value)}\n` };
+  // With this header the broker refuses the same id with other jobs.
+  const hash = createHash("sha256");
+  for (const job of jobs) hash.update(`${job.id} ${job.size} `).update(job.value);
+  const value = `h.after-hash=${hash.digest("hex").slice(0, 32)} value=${word("data", followUp.value)}`;
+  const open = { data: `${flow} open @${declaration.topic} ${terms} ${value}\n` };
   for (const set of after) await set.declaration.ensure();
   const [opened] = await declaration.before(() => client.changes.repeat(open));
   if (fields(opened).closed === "yes") return true;
-  await storeAll(jobs, (job) => client.changes.repeat(job.request()));
+  try {
+    await storeAll(jobs, (job) => client.changes.repeat(job.request()));
+  } catch (error) {
+    const cause = error instanceof PartlyStored ? error.cause : error;
+    if (!isRefusal(cause, "BAD_NAME", "BAD_REQUEST", "DENIED", "LINE_TOO_LONG", "TOO_LARGE")) throw error;
+    // A repetition would be refused too, so the flow would wait for ever.
+    await client.changes.repeat({ data: `FLOWCANCEL ${nameWord("id", name)}\n` });
+    const advice = "add it with a new id, and only with jobs that are new";
+    throw new JobFailed(
+      `the follow-up is cancelled, because a job was refused (${cause.message}); ${advice}`,
+      "cancelled",
+    );
+  }
   await client.changes.repeat({ data: `${flow} close\n` });
   return false;
 }

@@ -50,9 +50,9 @@ const AT_ONCE = { count: 1000, bytes: 4 << 20 };
 /** A message that was checked. */
 export class Publication {
   readonly id: string;
+  readonly value: Value;
   readonly #head: string;
   readonly #idWord: string;
-  readonly #value: Value;
 
   constructor(topic: string, value: Value, options: PublishOptions) {
     if (typeof value !== "string" && !(value instanceof Uint8Array)) throw wrong("a value", "a string or bytes", value);
@@ -68,11 +68,11 @@ export class Publication {
     this.#idWord = nameWord("id", this.id);
     this.#head = head;
     // The caller may use its bytes again while a repetition still needs them.
-    this.#value = typeof value === "string" ? value : Buffer.from(value);
+    this.value = typeof value === "string" ? value : Buffer.from(value);
   }
 
   get size(): number {
-    return this.#value.length;
+    return this.value.length;
   }
 
   request(): Request {
@@ -81,7 +81,7 @@ export class Publication {
 
   /** As a part of a transaction, of which only one has an id. */
   part(idWord?: string): Request["data"] {
-    return joined([this.#head, idWord === undefined ? "\n" : ` id=${idWord}\n`, this.#value, "\n"]);
+    return joined([this.#head, idWord === undefined ? "\n" : ` id=${idWord}\n`, this.value, "\n"]);
   }
 
   published([line]: Reply): Published {

@@ -4,6 +4,7 @@ import type { Client } from "./client.ts";
 import { Declaration, type QueueSettings } from "./declaration.ts";
 import { isRefusal } from "./errors.ts";
 import { addFlow, flowName, idInFlow, JobSet, jobId, showFlow } from "./flows.ts";
+import { toJson } from "./json.ts";
 import { readDelivery } from "./messages.ts";
 import {
   attributes,
@@ -15,7 +16,7 @@ import {
   storeAll,
 } from "./publishing.ts";
 import { count, fields, type Reply, type Request } from "./replies.ts";
-import { JobLookup, type JobStatus, type WaitOptions } from "./status.ts";
+import { JobLookup, type JobStatus, type Known, type WaitOptions } from "./status.ts";
 import type { Handler, Job } from "./worker/job.ts";
 
 export interface AddOptions extends PublishOptions {
@@ -89,13 +90,13 @@ export class Queue<Data = unknown, Result = unknown> {
 
   /** Returns when the job is safe. It is repeated through a restart or a takeover, and stored once. */
   async add(data: Data, options: AddOptions = {}): Promise<AddedJob<Result>> {
-    onlyKnown("add", options, ADD_OPTIONS);
+    onlyKnown("add(data, options)", options, ADD_OPTIONS);
     if (options.after === undefined) return this.#store(this.publication(data, options));
     onlyKnown("add with after", options, ["id", "key", "headers", "priority", "after", "onFailure"]);
     const { id = randomUUID(), onFailure = "wait" } = options;
     const after = [options.after].flat();
     if (!after.every((set) => set instanceof JobSet)) throw wrong("after", "what queue.jobs() returns", options.after);
-    const lookup = this.#lookup(id);
+    const lookup = this.#lookup(id, { isFollowUp: true });
     const followUp = { declaration: this.declaration, id, value: json(data), options, after, onFailure };
     const duplicate = await addFlow(this.#client, followUp);
     return new AddedJob({ id, level: "DURABLE", duplicate }, () => lookup);
@@ -144,6 +145,12 @@ export class Queue<Data = unknown, Result = unknown> {
     return fields(line).changed === "yes";
   }
 
+  /** Lets a follow-up come without those of its jobs that have failed for good, or do so later. */
+  async skipFailed(id: string): Promise<void> {
+    const flow = nameWord("id", flowName(this.declaration, id));
+    await this.#ask({ data: `FLOW ${flow} close anyway\n` }, this.#client.changes);
+  }
+
   /** Lets a job run now that is scheduled or waits for a retry. Returns whether it has. */
   async promote(id: string): Promise<boolean> {
     const position = (await this.get(id))?.position;
@@ -178,10 +185,12 @@ export class Queue<Data = unknown, Result = unknown> {
     return this.#settle("DROP", "DROPPED", id);
   }
 
-  /** How many unfinished jobs are in each state. */
+  /** How many unfinished jobs are in each state. A follow-up counts when its jobs are done. */
   async counts(): Promise<Record<"scheduled" | "blocked" | "ready" | "running" | "retrying", number>> {
     const lines = (await this.#ask({ data: `QUEUES @${this.declaration.topic}\n` })).map(fields);
     const own = lines.filter((line) => line.name === this.name);
+    // This refuses a queue that was deleted.
+    if (own.length === 0) await this.#ask({ data: `CONFIGURE ${this.declaration.words}\n`, reply: "CONFIGURED" });
     const sum = (field: string) => own.reduce((total, line) => total + Number(line[field] ?? 0), 0);
     const [scheduled, blocked, ready] = [sum("scheduled"), sum("blocked"), sum("ready")];
     return { scheduled, blocked, ready, running: sum("reserved"), retrying: sum("delayed") };
@@ -218,7 +227,7 @@ export class Queue<Data = unknown, Result = unknown> {
     const [line] = await this.declaration.before(() => this.#client.changes.once(request));
     const [, offset, level] = line?.text.split(" ") ?? [];
     const id = `${fields(line).partition ?? 0}:${offset}`;
-    return new AddedJob({ id, level: level as Level, duplicate: false }, () => this.#lookup(id, id));
+    return new AddedJob({ id, level: level as Level, duplicate: false }, () => this.#lookup(id));
   }
 
   /** @internal */
@@ -228,11 +237,11 @@ export class Queue<Data = unknown, Result = unknown> {
 
   async #store(publication: Publication): Promise<AddedJob<Result>> {
     const published = publication.published(await this.#ask(publication.request(), this.#client.changes));
-    return new AddedJob(published, () => this.#lookup(published.id, published.position));
+    return new AddedJob(published, () => this.#lookup(published.id, published));
   }
 
-  #lookup(id: string, position?: string): JobLookup<Result> {
-    return new JobLookup(this.#client, this.declaration, id, position);
+  #lookup(id: string, known?: Known): JobLookup<Result> {
+    return new JobLookup(this.#client, this.declaration, id, known);
   }
 
   #scheduleNamed(name: string): string {
@@ -264,7 +273,5 @@ function checked<Data>(job: NewJob<Data>): NewJob<Data> {
 }
 
 function json(data: unknown): string {
-  const text = JSON.stringify(data ?? null);
-  if (text === undefined) throw wrong("the data of a job", "a value that JSON can hold", data);
-  return text;
+  return toJson(data) ?? "null";
 }

@@ -13,6 +13,9 @@ import type { Session } from "./session.ts";
 const OPEN_STATES = ["scheduled", "blocked", "ready", "running", "retrying"] as const;
 const LONGEST_WAIT_MS = 1000;
 const LONGEST_POLL_MS = 250;
+/** For the last reply of a wait. */
+const GRACE_MS = 1000;
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** docs/work-queues.md explains them. A follow-up is `blocked` until its jobs are done. */
 export type JobState =
@@ -37,19 +40,27 @@ export interface WaitOptions {
   signal?: AbortSignal;
 }
 
+/** What the call that has added a job knows of it. */
+export interface Known {
+  position?: string;
+  isFollowUp?: boolean;
+}
+
 export class JobLookup<Result> {
   readonly #client: Client;
   readonly #declaration: Declaration;
   readonly #id: string;
   /** A busy topic forgets the id of a finished job before its result. */
-  #position: string | undefined;
+  readonly #position: string | undefined;
+  readonly #isFollowUp: boolean;
 
-  constructor(client: Client, declaration: Declaration, id: string, position?: string) {
+  constructor(client: Client, declaration: Declaration, id: string, known: Known = {}) {
     nameWord("id", id);
     this.#client = client;
     this.#declaration = declaration;
     this.#id = id;
-    this.#position = position;
+    this.#position = known.position;
+    this.#isFollowUp = known.isFollowUp ?? false;
   }
 
   async status(): Promise<JobStatus<Result> | undefined> {
@@ -67,10 +78,26 @@ export class JobLookup<Result> {
 
   async result(options: WaitOptions): Promise<Result> {
     onlyKnown("result", options, ["timeout", "signal"]);
-    const deadline = performance.now() + milliseconds("timeout", options.timeout ?? "1m");
+    options.signal?.throwIfAborted();
+    const timeoutMs = milliseconds("timeout", options.timeout ?? "1m");
     const job = `job ${JSON.stringify(this.#id)} of ${this.#declaration.label}`;
+    // A lookup would wait for a broker that is away for longer than the caller allows.
+    const ended = new AbortController();
+    const signal = AbortSignal.any([ended.signal, ...(options.signal ? [options.signal] : [])]);
+    const silence = sleep(Math.min(timeoutMs + GRACE_MS, LONGEST_TIMER_MS), undefined, { signal }).then(
+      () => Promise.reject(new WaitTimedOut(`the broker has not said what became of ${job}; see that it runs`)),
+      () => Promise.reject(signal.reason),
+    );
+    try {
+      return await Promise.race([silence, this.#poll(job, performance.now() + timeoutMs, signal)]);
+    } finally {
+      ended.abort();
+    }
+  }
+
+  async #poll(job: string, deadline: number, signal: AbortSignal): Promise<Result> {
     for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, LONGEST_POLL_MS)) {
-      options.signal?.throwIfAborted();
+      signal.throwIfAborted();
       const line = await this.#await(deadline - performance.now());
       if (line === undefined) throw new NoResult(`${job} is not known; it was never added, or is forgotten`);
       const { state = "unknown", error } = line;
@@ -105,19 +132,22 @@ export class JobLookup<Result> {
       const reply = await this.#declaration.before(() => session.repeat(request));
       return reply.length === 0 ? undefined : fields(reply.at(-1));
     };
-    if (this.#position === undefined) {
-      const line = await lastLine(`id=${nameWord("id", this.#id)}`);
-      if (line !== undefined) return line;
-      const flow = await showFlow(this.#client, flowName(this.#declaration, this.#id));
-      if (flow !== undefined && flow.job === undefined) return beforeFollowUp(flow);
-      // A job that has come without an id is named by its position.
-      this.#position = flow?.job ?? /^\d+:\d+$/.exec(this.#id)?.[0];
+    const at = (position: string) =>
+      lastLine(position).catch((error) => {
+        if (isRefusal(error, "OUT_OF_RANGE")) return undefined;
+        throw error;
+      });
+    if (this.#position !== undefined) {
+      // A topic that was deleted and created again has other jobs at the same positions.
+      const line = await at(this.#position);
+      return (line?.idText ?? this.#id) === this.#id ? line : undefined;
     }
-    if (this.#position === undefined) return undefined;
-    return lastLine(this.#position).catch((error) => {
-      if (isRefusal(error, "OUT_OF_RANGE")) return undefined;
-      throw error;
-    });
+    const line = this.#isFollowUp ? undefined : await lastLine(`id=${nameWord("id", this.#id)}`);
+    if (line !== undefined) return line;
+    const flow = await showFlow(this.#client, flowName(this.#declaration, this.#id));
+    if (flow !== undefined) return flow.job === undefined ? beforeFollowUp(flow) : at(flow.job);
+    // A job that has come without an id is named by its position.
+    return /^\d{1,9}:\d{1,18}$/.test(this.#id) ? at(this.#id) : undefined;
   }
 }
 
@@ -125,7 +155,10 @@ function beforeFollowUp(flow: Fields): Fields {
   if (flow.state === "cancelled") return { state: "cancelled" };
   if (flow.state !== "failed") return { state: "blocked" };
   const job = `job ${flow.failedJob} of queue ${JSON.stringify(flow.failedQueue)}`;
-  return { state: "failed", error: `it waits for ${job}, which has ended as ${flow.failedState}; retry that job` };
+  return {
+    state: "failed",
+    error: `it waits for ${job}, which has ended as ${flow.failedState}; retry that job, or call skipFailed`,
+  };
 }
 
 /** The result in the line of a job that is done. */

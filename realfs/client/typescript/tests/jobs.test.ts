@@ -31,7 +31,7 @@ async function until(condition: () => Promise<boolean> | boolean): Promise<void>
 }
 
 test("a job has progress and a result, and its id stores it once", async (t) => {
-  const { broker, logged } = await start(t);
+  const { broker, logged, cli } = await start(t);
   const gate = Promise.withResolvers<void>();
   const invoices = broker.queue<{ number: number }, { url: string }>("rechnungen für 100%");
   const job = await invoices.add({ number: 17 }, { id: "7:1", key: "é b", headers: { "a b": "c=%d" } });
@@ -51,14 +51,17 @@ test("a job has progress and a result, and its id stores it once", async (t) => 
   assert.equal(await invoices.get("other"), undefined);
   await assert.rejects(invoices.result("other"), NoResult);
   assert.deepEqual(logged, []);
+  await cli("topic", "delete", invoices.name, "--yes");
+  await invoices.add({ number: 18 });
+  assert.equal(await job.status(), undefined);
 });
 
 test("what is no JSON, too large or rejected is a dead letter at once, and can be retried", async (t) => {
   const { broker } = await start(t);
   const queue = broker.queue<string>("q");
   let isMended = false;
-  const results: Record<string, unknown> = { bigint: 1n, large: "x".repeat(300_000) };
-  for (const name of ["bigint", "large", "reject"]) await queue.add(name, { id: name });
+  const results: Record<string, unknown> = { map: [{ map: new Map() }], large: "x".repeat(300_000) };
+  for (const name of ["map", "large", "reject"]) await queue.add(name, { id: name });
   await broker.topic("q").publish("{oops", { id: "text" });
   await broker.topic("q").publish(Uint8Array.of(34, 255, 34), { id: "bytes" });
   broker.work(
@@ -69,7 +72,7 @@ test("what is no JSON, too large or rejected is a dead letter at once, and can b
   );
   await broker.idle();
   const failed = Object.fromEntries((await queue.failed()).map((job) => [job.id, `${job.deliveries} ${job.error}`]));
-  assert.match(failed.bigint ?? "", /^1 the handler's result is no JSON/);
+  assert.match(failed.map ?? "", /^1 the handler's result is no JSON/);
   assert.match(failed.large ?? "", /^1 .*large/);
   assert.match(failed.text ?? "", /^1 the job's data is no JSON/);
   assert.match(failed.bytes ?? "", /^1 the job's data is no JSON/);
@@ -110,6 +113,12 @@ test("a follow-up gets the results of its jobs in order, and a repeated call add
   const add = (id: string) => books.add("title", { id, after: pages.jobs(numbers.map((data) => ({ data }))) });
   const book = await add("book");
   assert.deepEqual([(await add("book")).duplicate, (await book.status())?.state], [true, "blocked"]);
+  await assert.rejects(books.add("title", { id: "book", after: pages.jobs([{ data: 7 }]) }), {
+    detail: "other-settings",
+  });
+  await pages.add(1, { id: "old" });
+  await assert.rejects(books.add("", { id: "refused", after: pages.jobs([{ data: 1, id: "old" }]) }), JobFailed);
+  assert.equal((await books.get("refused"))?.state, "cancelled");
   await add("cancelled");
   assert.equal(await books.cancel("cancelled"), true);
   const handlers = [
@@ -210,4 +219,34 @@ test("a mistake is a TypeError that names it, and nothing is stored", async (t) 
   ];
   for (const [message, call] of mistakes) await assert.rejects(async () => call(), { name: "TypeError", message });
   assert.equal((await queue.counts()).ready, 0);
+});
+
+test("a follow-up can go on without a job that has failed", async (t) => {
+  const { broker } = await start(t);
+  const queue = broker.queue<string, string>("q", { maxDeliveries: 1 });
+  const job = await queue.add("all", { id: "all", after: queue.jobs([{ data: "good" }, { data: "bad" }]) });
+  broker.work(
+    queue.handle(async (job) => {
+      if (job.data === "bad") throw new Error("no");
+      return job.data === "all" ? String(await job.results(queue)) : job.data;
+    }),
+  );
+  await assert.rejects(job.result(), /skipFailed/);
+  await queue.skipFailed("all");
+  assert.equal(await job.result(), "good");
+});
+
+test("a queue that is created again gets its settings, and a stop does not wait for a handler that hangs", async (t) => {
+  const { broker, logged, cli } = await start(t);
+  const queue = broker.queue("q", { timeout: 100 });
+  await queue.counts();
+  const worker = broker.work(queue.handle(() => new Promise(() => {})));
+  await until(async () => (await metrics(broker.address)).includes(" waiting_consumers=1"));
+  await cli("queue", "delete", "q", "@q", "--yes");
+  await assert.rejects(queue.counts(), { code: "NO_GROUP" });
+  await cli("queue", "create", "q", "@q");
+  await until(async () => /timeout +100ms/.test(await cli("queue", "settings", "q", "@q")));
+  await queue.add(1);
+  await until(() => logged.some((line) => line.includes("has timed out")));
+  await worker.close();
 });

@@ -75,6 +75,8 @@ test("TLS and users work, and their mistakes say what to pass", async () => {
 test("a broker that is away is an error after retryFor", async () => {
   await using broker = await startBroker({ retryFor: 100 });
   await broker.kill();
+  await using patient = connect(broker.address);
+  await assert.rejects(patient.queue("q").result("a", { timeout: 10 }), { name: "WaitTimedOut" });
   await assert.rejects(broker.queue("q").add(1), CannotConnect);
   assert.throws(() => connect("redis://localhost"), /"host:port"/);
 });

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -10,7 +11,7 @@ from typing import Any, Literal
 
 from .. import _flows as flows
 from .._engine import Engine
-from .._errors import PartlyStored, PlimsollError, Refused
+from .._errors import JobFailed, PartlyStored, PlimsollError, Refused
 from .._protocol import Publication, Published, Request, pipelined, publish, read_published
 from .._steps import Steps
 from .clients import Clients
@@ -19,6 +20,7 @@ from .status import AddedJob, flow_name
 from .values import with_trace_headers
 
 JOBS_AT_ONCE, BYTES_AT_ONCE = 1000, 4 << 20
+FINAL = frozenset({"BAD_NAME", "BAD_REQUEST", "DENIED", "LINE_TOO_LONG", "TOO_LARGE"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +63,7 @@ class NewJob[Result]:
         return publish(self._declaration.topic, None, self._publication(), id)
 
     def _added(self, id: str, published: Published) -> AddedJob[Result]:
-        return AddedJob(self._clients, self._declaration, id, published, published.duplicate)
+        return AddedJob(self._clients, self._declaration, id, published)
 
 
 def id_in_flow(flow: str, number: int) -> str:
@@ -112,6 +114,10 @@ def _add_follow_up[Result](engine: Engine, job: NewJob[Result], id: str, after: 
     declarations = {member._declaration: None for member in members}
     for other in declarations:
         yield from other.ensure(engine)
+    # With this header the broker refuses the same id with other jobs.
+    digest = hashlib.sha256()
+    for member in members:
+        digest.update(f"{member._options.id} {len(member._value)} ".encode() + member._value)
     opening = flows.define(
         name,
         job._value,
@@ -120,13 +126,26 @@ def _add_follow_up[Result](engine: Engine, job: NewJob[Result], id: str, after: 
         queues=[other.queue for other in declarations],
         priority=options.priority,
         key=options.key,
-        headers=with_trace_headers(options.headers),
+        headers={**with_trace_headers(options.headers), "after-hash": digest.hexdigest()[:32]},
     )
     [flow] = yield from declaration.ask(engine, opening)
     if not flow.closed:
-        yield from add_all(engine, members)
+        yield from _add_members(engine, name, members)
         yield from repeat(engine, flows.close(name, anyway=False))
-    return AddedJob(job._clients, declaration, id, None, flow.closed)
+    return AddedJob(job._clients, declaration, id, flow)
+
+
+def _add_members(engine: Engine, flow: str, members: Sequence[NewJob[Any]]) -> Steps[None]:
+    try:
+        yield from add_all(engine, members)
+    except (PartlyStored, Refused) as error:
+        cause = error.__cause__ if isinstance(error, PartlyStored) else error
+        if not isinstance(cause, Refused) or cause.code not in FINAL:
+            raise
+        # A repetition would be refused too, so the flow would wait for ever.
+        yield from repeat(engine, flows.cancel(flow))
+        advice = "add it with a new id, and only with jobs that are new"
+        raise JobFailed(f"the follow-up is cancelled, because a job was refused ({cause}); {advice}", "cancelled") from cause
 
 
 def _id_of(job: NewJob[Any]) -> str:

@@ -139,6 +139,13 @@ class App:
         """Ends its connections. Later calls connect again."""
         self._clients.close()
 
+    def _set_up(self) -> None:
+        """Declares all queues and schedules now, as a worker does."""
+        for queue in self._queues.values():
+            self._clients.run(queue._declaration.ensure)
+        for _, request in self._schedules:
+            self.client._ask(request)
+
     def _redirect(self, address: str | None) -> None:
         """To a broker without users and TLS, or with `None` back to its own."""
         self._clients.close()

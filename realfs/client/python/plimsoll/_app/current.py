@@ -19,7 +19,7 @@ from .._transaction import Transaction
 from .adding import NewJob, id_in_flow
 from .declaration import Declaration, DeclaredSource
 from .queue import Queue
-from .status import flow_name, stored_result
+from .status import job_id, stored_result
 from .values import NO_JSON, from_json, in_trace, to_json, with_trace_headers
 
 _current: ContextVar[CurrentJob] = ContextVar("plimsoll_job")
@@ -45,11 +45,7 @@ class CurrentJob:
     @property
     def id(self) -> str:
         """The id that `add` has returned. A job that has come without one has its position."""
-        prefix, id, flow = flow_name(self._queue._declaration, ""), self._message.id_text, self.flow or ""
-        if id is None:
-            return str(self._message.position)
-        is_follow_up = flow.startswith(prefix) and id.startswith(f"{flow}@")
-        return flow.removeprefix(prefix) if is_follow_up else id
+        return job_id(self._queue._declaration, self._message)
 
     @property
     def key(self) -> str | None:

@@ -97,16 +97,18 @@ class DeclaredSource(Source):
     async def _prepare(self, channel: Channel) -> None:
         is_new, self._checked_on = channel is not self._checked_on, channel
         if self._is_declared:
-            # A second declaration of a queue that exists could undo that of a newer program.
             try:
-                return await self._find(channel)
+                await self._find(channel)
+                # A needless declaration could undo that of a newer program.
+                if not self.may_be_new:
+                    return
             except Refused as refused:
                 # This may be another broker, which has never had the queue.
                 if not is_new or refused.code not in ("NO_GROUP", "NO_TOPIC"):
                     raise
         for request in self._set_up:
             await channel.ask(request)
-        self._is_declared = True
+        self._is_declared, self.may_be_new = True, False
 
     def _is_final(self, refused: Refused) -> bool:
         return False

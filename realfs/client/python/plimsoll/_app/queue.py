@@ -14,11 +14,11 @@ from .. import _flows as flows
 from .. import _jobs as jobs
 from .. import _requests as requests
 from .._jobs import Selection
-from .._protocol import Message, Request
+from .._protocol import Request
 from .adding import NO_OPTIONS, JobOptions, NewJob, add
 from .clients import Clients
 from .declaration import Declaration
-from .status import AddedJob, JobStatus, flow_name
+from .status import AddedJob, DeadLetter, JobStatus, flow_name, job_id
 from .values import NO_JSON, Duration, milliseconds, to_json
 
 COUNTS = {"scheduled": "scheduled", "blocked": "blocked", "ready": "ready", "running": "reserved", "retrying": "delayed"}
@@ -104,7 +104,7 @@ class Queue[**Arguments, Result]:
 
     def find(self, id: str) -> AddedJob[Result]:
         """The job with this id, to ask for its `status` or its `result`."""
-        return AddedJob(self._clients, self._declaration, check.name("id", id), None, duplicate=False)
+        return AddedJob(self._clients, self._declaration, check.name("id", id), None)
 
     def cancel(self, id: str) -> bool:
         """Removes a job that is not running, or a follow-up with the jobs that it waits for. Returns whether it has."""
@@ -114,15 +114,24 @@ class Queue[**Arguments, Result]:
             return self._once(flows.cancel(flow_name(self._declaration, id)))[0].changed
         return self._once(jobs.cancel(self._declaration.topic, self.name, [status.position])[0]) > 0
 
+    def skip_failed(self, id: str) -> None:
+        """Lets a follow-up come without those of its jobs that have failed for good, or do so later."""
+        self._repeat(flows.close(flow_name(self._declaration, id), anyway=True))
+
     def promote(self, id: str) -> bool:
         """Lets a job run now that is scheduled or waits for a retry. Returns whether it has."""
         position = (self.find(id).status() or JobStatus("unknown")).position
         return position is not None and self._once(requests.promote(self._declaration.topic, self.name, position))
 
-    def failed(self, max: int = 100) -> list[Message]:
-        """The dead letters that were neither retried nor discarded, as from `Client.failed`."""
+    def failed(self, max: int = 100) -> list[DeadLetter]:
+        """The oldest dead letters that were neither retried nor discarded."""
         self._clients.run(self._declaration.ensure)
-        return self._clients.plain.failed(self.name, topic=self._declaration.topic, max=max)
+        letters = []
+        for letter in self._clients.plain.failed(self.name, topic=self._declaration.topic, max=max):
+            headers = dict(letter.headers)
+            error = headers.get("dead-error") or headers.get("dead-reason", b"")
+            letters.append(DeadLetter(job_id(self._declaration, letter), letter.value, error.decode(errors="replace")))
+        return letters
 
     def retry(self, id: str) -> bool:
         """Runs a failed job again. Returns whether there was one."""
@@ -137,8 +146,11 @@ class Queue[**Arguments, Result]:
         return self._settle("DROP", id)
 
     def counts(self) -> dict[str, int]:
-        """How many jobs are `scheduled`, `blocked`, `ready`, `running` and `retrying`."""
+        """How many jobs are `scheduled`, `blocked`, `ready`, `running` and `retrying`. A follow-up counts when its jobs are done."""
         lines = [line for line in self._repeat(requests.queues(self._declaration.topic)) if line["name"] == self.name]
+        if not lines:
+            # This refuses a queue that was deleted.
+            self._repeat(requests.configure(self._declaration.topic, self.name, {}))
         return {state: sum(int(line[field]) for line in lines) for state, field in COUNTS.items()}
 
     def pause(self) -> None:

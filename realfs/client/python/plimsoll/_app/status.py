@@ -14,13 +14,15 @@ from .._errors import ConnectionLost, JobFailed, NoResult, Refused, WaitTimedOut
 from .._flows import Flow
 from .._jobs import OPEN_STATES, JobStep
 from .._position import Position
-from .._protocol import Published
-from .._steps import Steps, sleep
+from .._protocol import Message, Published, Request
+from .._steps import Steps, sleep, until
 from .clients import Clients
 from .declaration import BUSY, IN_DOUBT, Declaration
 from .values import NO_JSON, Duration, from_json, milliseconds
 
 PAUSE = 0.02
+GRACE = 1.0
+"""For the last reply of a wait."""
 _POSITION = re.compile(r"[0-9]{1,9}:[0-9]{1,18}")
 
 
@@ -39,9 +41,28 @@ class JobStatus[Result]:
     """Why its last run has failed."""
 
 
+@dataclass(frozen=True)
+class DeadLetter:
+    """A job that has failed for good."""
+
+    id: str
+    value: bytes
+    """As it was stored, because it may be no JSON."""
+    error: str
+
+
 def flow_name(declaration: Declaration, id: str) -> str:
     """The broker chooses the id of a follow-up, so the id that `add` has got names its flow."""
     return f"{declaration.topic}/{id}"
+
+
+def job_id(declaration: Declaration, message: Message) -> str:
+    """The id that `add` has returned for this job or dead letter, or else its position."""
+    prefix, flow = flow_name(declaration, ""), message.flow or ""
+    if message.id_text is None:
+        return str(message.position)
+    is_follow_up = flow.startswith(prefix) and message.id_text.startswith(f"{flow}@")
+    return flow.removeprefix(prefix) if is_follow_up else message.id_text
 
 
 def stored_result(result: bytes | None, state: str | None) -> Any:
@@ -56,14 +77,14 @@ def stored_result(result: bytes | None, state: str | None) -> Any:
 class AddedJob[Result]:
     """A job that the broker has stored."""
 
-    def __init__(self, clients: Clients, declaration: Declaration, id: str, position: Position | Published | None, duplicate: bool) -> None:
+    def __init__(self, clients: Clients, declaration: Declaration, id: str, added: Published | Flow | None) -> None:
         self.id = id
-        self.duplicate = duplicate
+        self.duplicate = added is not None and (added.closed if isinstance(added, Flow) else added.duplicate)
         """The id was known, so no new job was added. That is also so if the call had lost its first reply."""
         self._clients = clients
         self._declaration = declaration
         # A busy topic forgets the id of a finished job before its result.
-        self._position = position
+        self._added = added
 
     def __repr__(self) -> str:
         return f"job {self.id!r} of queue {self._declaration.queue}"
@@ -91,6 +112,11 @@ class AddedJob[Result]:
 
     def _result(self, engine: Engine, timeout: Duration) -> Steps[Result]:
         deadline = time.monotonic() + milliseconds("timeout", timeout) / 1000
+        # A lookup would wait for a broker that is away for longer than the caller allows.
+        silence = WaitTimedOut(f"the broker has not said what became of {self!r}; see that it runs")
+        return until(deadline + GRACE, self._poll(engine, deadline), silence)
+
+    def _poll(self, engine: Engine, deadline: float) -> Steps[Result]:
         while True:
             step = yield from self._find(engine, deadline)
             if step is None:
@@ -105,26 +131,26 @@ class AddedJob[Result]:
             yield sleep(PAUSE)
 
     def _find(self, engine: Engine, deadline: float | None) -> Steps[JobStep | JobStatus[Result] | None]:
-        if self._position is None:
-            if (step := (yield from self._last_step(engine, deadline))) is not None:
-                return step
-            flow = yield from self._flow(engine)
-            if flow is not None and flow.follow_up is None:
-                return _before_follow_up(flow)
-            if flow is None and not _POSITION.fullmatch(self.id):
-                return None
-            # A job that has come without an id is named by its position.
-            self._position = Position.parse(self.id) if flow is None else flow.follow_up
-        return (yield from self._last_step(engine, deadline))
+        if isinstance(self._added, Published):
+            # A topic that was deleted and created again has other jobs at the same positions.
+            step = yield from self._last_step(engine, self._added.position, deadline)
+            return step if step is not None and step.id_text in (None, self.id) else None
+        if self._added is None and (step := (yield from self._last_step(engine, None, deadline))) is not None:
+            return step
+        if (flow := (yield from self._flow(engine))) is not None:
+            return _before_follow_up(flow) if flow.follow_up is None else (yield from self._last_step(engine, flow.follow_up, deadline))
+        # A job that has come without an id is named by its position.
+        return (yield from self._last_step(engine, Position.parse(self.id), deadline)) if _POSITION.fullmatch(self.id) else None
 
-    def _last_step(self, engine: Engine, deadline: float | None) -> Steps[JobStep | None]:
-        declaration, id = self._declaration, self.id if self._position is None else None
+    def _last_step(self, engine: Engine, position: Position | None, deadline: float | None) -> Steps[JobStep | None]:
+        """Without a position, it goes by the id."""
+        declaration, id = self._declaration, self.id if position is None else None
 
-        def request(wait_ms: int) -> Any:
-            return jobs.job_steps(declaration.topic, self._position, id, declaration.queue, wait_ms)
+        def request(wait_ms: int) -> Request[list[JobStep]]:
+            return jobs.job_steps(declaration.topic, position, id, declaration.queue, wait_ms)
 
         try:
-            steps: list[JobStep] = yield from declaration.ask(engine, request(0))
+            steps = yield from declaration.ask(engine, request(0))
         except Refused as refused:
             if refused.code == "OUT_OF_RANGE":
                 return None
@@ -150,5 +176,6 @@ class AddedJob[Result]:
 
 def _before_follow_up(flow: Flow) -> JobStatus[Any]:
     if flow.state == "failed" and (job := flow.failed_job) is not None:
-        return JobStatus("failed", error=f"it waits for job {job.position} of queue {job.queue}, which has ended as {job.state}; retry that job")
+        error = f"it waits for job {job.position} of queue {job.queue}, which has ended as {job.state}"
+        return JobStatus("failed", error=f"{error}; retry that job, or call skip_failed")
     return JobStatus(flow.state if flow.state in ("cancelled", "failed") else "blocked")

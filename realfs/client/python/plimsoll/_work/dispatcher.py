@@ -31,6 +31,8 @@ from .threads import Threads
 
 PATIENCE_AT_STOP = 30.0
 """A deployment may restart the broker too, so a stop waits for it, but for no longer than this."""
+PATIENCE_WITH_LOST = 5.0
+"""A handler whose job is lost may hang. Its end would not count, so a stop gives it only so long."""
 UNSETTLED_MAX = 128
 """So many jobs, or as many as there are slots, may have ended without being settled. A crash repeats them."""
 NOT_BEGUN = Release(0, pause_key=False)
@@ -61,7 +63,8 @@ class Dispatcher:
         """The error that has stopped it."""
         self._is_failing = False
         """An outage is logged once."""
-        self._give_up_at = math.inf
+        self._drained_at = math.inf
+        """Since when a stop has had no handler to wait for whose job is not lost."""
         self._has_told_of_stop = False
 
     async def run(self) -> None:
@@ -83,17 +86,19 @@ class Dispatcher:
         return self._mistake is not None or self._is_stopped()
 
     def _has_ended(self) -> bool:
-        return self._is_stopping() and self._holdings.running == 0 and self._holdings.unsettled == 0
+        if not self._is_stopping() or self._holdings.unsettled > 0:
+            return False
+        return self._holdings.running == 0 or time.monotonic() - self._drained_at >= PATIENCE_WITH_LOST
 
     async def _cancel_handlers(self) -> None:
-        """Only a worker that is cancelled still has any."""
+        """Those of a worker that is cancelled, and those whose job is lost."""
         tasks = []
         for run in self._holdings.runs():
             run.state.is_lost = True
             if run.task is not None and run.task.cancel():
                 tasks.append(run.task)
         if tasks:
-            await asyncio.wait(tasks)
+            await asyncio.wait(tasks, timeout=PATIENCE_WITH_LOST)
 
     async def _serve_or_pause(self) -> None:
         try:
@@ -153,6 +158,10 @@ class Dispatcher:
                 sources[refused.part_index].set_aside(refused)
             elif refused.code in MISTAKES | OF_BROKER:
                 raise
+            elif refused.code == "NO_GROUP":
+                # The broker does not say which queue was deleted.
+                for source in sources:
+                    source.may_be_new, source.is_usable, source.check_at = True, False, 0
             await self._holdings.verify(settler)
             return await self._change()
         if self._is_failing:
@@ -209,14 +218,14 @@ class Dispatcher:
         for channel in self._channels:
             channel.tick(interval)
         holdings.tick(now, now - planned_at if now - planned_at > TICK else 0)
-        if self._is_stopping() and holdings.running == 0:
-            self._give_up_at = min(self._give_up_at, now + PATIENCE_AT_STOP)
-            if now >= self._give_up_at:
+        if self._is_stopping() and holdings.running == len(holdings.lost):
+            self._drained_at = min(self._drained_at, now)
+            if now - self._drained_at >= PATIENCE_AT_STOP:
                 holdings.give_up()
         if self._is_stopping() and holdings.lost and not self._has_told_of_stop:
             self._has_told_of_stop, run = True, next(iter(holdings.lost))
-            text = "%s: the stop waits for the handler of job %s, whose result no longer counts; %s"
-            log.warning(text, run.source, run.name, "a second signal ends the worker at once")
+            text = "%s: the stop waits for the handler of job %s, whose result no longer counts, for up to %.0f s"
+            log.warning(text, run.source, run.name, PATIENCE_WITH_LOST)
         self._wake()
 
 

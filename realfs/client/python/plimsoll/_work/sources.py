@@ -34,6 +34,8 @@ class Source(ABC):
         self.words = f"@{escaped(topic)} {escaped(queue)}"
         self.is_usable = False
         self.check_at = 0.0
+        self.may_be_new = False
+        """If it exists, it may be a new queue of the same name."""
         self.is_failing = False
         """That was logged."""
         self._quick_runs = 0
@@ -70,6 +72,7 @@ class Source(ABC):
         if refused.code in MISTAKES | LEAVING:
             raise refused
         self.is_usable, self.check_at = False, time.monotonic() + PAUSE
+        self.may_be_new |= refused.code in ("NO_GROUP", "NO_TOPIC")
         if not self.is_failing and self._was_deleted(refused):
             log.warning("%s was deleted; the worker waits until somebody creates it again", self)
         elif not self.is_failing:

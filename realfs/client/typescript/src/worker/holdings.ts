@@ -48,6 +48,11 @@ export class Holdings {
     return this.#held.size + this.#lost.size - this.running;
   }
 
+  /** Handlers that go on, though their job is lost. */
+  get lost(): number {
+    return this.#lost.size;
+  }
+
   /**
    * Learns which jobs the worker still has. It must not take any before: after a takeover, or in a new queue of the same
    * name, another job can have the position of an old one, whose confirmation would then be taken for its own.

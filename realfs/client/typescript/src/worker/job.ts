@@ -5,6 +5,7 @@ import type { Client } from "../client.ts";
 import type { Declaration } from "../declaration.ts";
 import { PlimsollError, Reject, RetryLater } from "../errors.ts";
 import { flowResults, jobId } from "../flows.ts";
+import { toJson } from "../json.ts";
 import type { MessageOptions, Value } from "../publishing.ts";
 import type { Queue } from "../queue.ts";
 import { decoded } from "../replies.ts";
@@ -101,7 +102,7 @@ export async function attempt(client: Client, run: Run): Promise<Outcome> {
     const data = orReject("the job's data", () => run.message.json());
     const job = new Job(client, run, data);
     const returned = await inTrace(job.headers, () => run.source.handler.run(job));
-    const result = orReject("the handler's result", () => JSON.stringify(returned));
+    const result = orReject("the handler's result", () => toJson(returned));
     return { kind: "confirm", result, parts: job.transaction && (await job.transaction.parts()) };
   } catch (error) {
     if (error instanceof RetryLater) return { kind: "release", delayMs: error.delayMs, pauseKey: error.pauseKey };

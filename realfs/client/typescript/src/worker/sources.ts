@@ -22,6 +22,8 @@ export class Source {
   /** The connection on which it was last declared or looked for. */
   checkedOn: Link | undefined;
   isDeclared = false;
+  /** If it exists, it may be a new queue of the same name, which lacks the declared settings. */
+  mayBeNew = false;
   /** That was logged. */
   isFailing = false;
   #quickRuns = 0;
@@ -70,10 +72,19 @@ export class Sources {
     if (this.all.at(-1) !== source) this.all = [...this.all.filter((other) => other !== source), source];
   }
 
+  /** The broker does not say which queue it was. */
+  noteDeletion(): void {
+    for (const source of this.all) {
+      source.mayBeNew = true;
+      source.checkAt = 0;
+    }
+  }
+
   /** Leaves a queue out for a while, so that it does not stop the others. */
   setAside(source: Source, refusal: Refused): void {
     if (MISTAKES.includes(refusal.code) || refusal.code === "HALTED" || refusal.code === "STOPPING") throw refusal;
     source.checkAt = performance.now() + PAUSE_MS;
+    source.mayBeNew ||= refusal.code === "NO_GROUP" || refusal.code === "NO_TOPIC";
     if (source.isFailing) return;
     source.isFailing = true;
     const { label } = source.declaration;
@@ -86,9 +97,11 @@ export class Sources {
     const isNewLink = source.checkedOn !== link;
     source.checkedOn = link;
     try {
-      if (!source.isDeclared) await link.ask(source.declaration.request);
-      else await this.#find(source, link, isNewLink);
+      // A needless declaration could undo that of a newer program.
+      if (source.isDeclared) await this.#find(source, link, isNewLink);
+      if (!source.isDeclared || source.mayBeNew) await link.ask(source.declaration.request);
       source.isDeclared = true;
+      source.mayBeNew = false;
       source.checkAt = undefined;
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
@@ -96,13 +109,12 @@ export class Sources {
     }
   }
 
-  /** A second declaration of a queue that exists could undo that of a newer program. */
-  async #find({ declaration }: Source, link: Link, isNewLink: boolean): Promise<void> {
+  async #find(source: Source, link: Link, isNewLink: boolean): Promise<void> {
     try {
-      await link.ask({ data: `CONFIGURE ${declaration.words}\n`, reply: "CONFIGURED" });
+      await link.ask({ data: `CONFIGURE ${source.declaration.words}\n`, reply: "CONFIGURED" });
     } catch (error) {
       // This may be another broker, which has never had the queue.
-      if (isNewLink && isRefusal(error, "NO_TOPIC", "NO_GROUP")) await link.ask(declaration.request);
+      if (isNewLink && isRefusal(error, "NO_TOPIC", "NO_GROUP")) source.mayBeNew = true;
       // TAKE serves the partitions that are not damaged.
       else if (!isRefusal(error, "CORRUPT")) throw error;
     }

@@ -30,6 +30,8 @@ export interface WorkerOptions {
 const WAIT_MS = 500;
 /** A deployment may restart the broker too, so a stop waits for it, but for no longer than this. */
 const PATIENCE_AT_STOP_MS = 30_000;
+/** A handler whose job is lost may hang. Its end would not count, so a stop gives it only so long. */
+const PATIENCE_WITH_LOST_MS = 5000;
 /** So many jobs, or as many as there are slots, may have ended without being settled. A crash repeats them. */
 const UNSETTLED_MAX = 128;
 const NOT_BEGUN: Outcome = { kind: "release", delayMs: 0, pauseKey: false };
@@ -48,8 +50,8 @@ export class Worker implements AsyncDisposable {
   #timer: NodeJS.Timeout | undefined;
   #checkedAt = 0;
   #isStopping = false;
-  /** When a stop no longer waits for the broker. */
-  #giveUpAt = Infinity;
+  /** Since when a stop has had no handler to wait for whose job is not lost. */
+  #drainedAt = Infinity;
   /** An outage is logged once. */
   #isFailing = false;
   /** The error that has stopped it. */
@@ -86,7 +88,8 @@ export class Worker implements AsyncDisposable {
   }
 
   get #hasEnded(): boolean {
-    return this.#isStopping && this.#holdings.running === 0 && this.#holdings.unsettled === 0;
+    if (!this.#isStopping || this.#holdings.unsettled > 0) return false;
+    return this.#holdings.running === 0 || performance.now() - this.#drainedAt >= PATIENCE_WITH_LOST_MS;
   }
 
   async #work(): Promise<void> {
@@ -135,7 +138,7 @@ export class Worker implements AsyncDisposable {
     this.#links.push(link);
     link.onEnd = () => {
       this.#holdings.detach();
-      for (const other of this.#links) other.close(link.error?.message ?? "");
+      for (const other of this.#links) other.close("the broker has ended its other connection");
       this.#wake?.();
     };
     await Promise.all(this.#introduction.map((request) => link.ask(request)));
@@ -159,7 +162,8 @@ export class Worker implements AsyncDisposable {
       const source = sources[error.part ?? -1];
       if (source !== undefined) this.#sources.setAside(source, error);
       else if (error.code === "OVER_MEMORY") await this.#change();
-      else if (error.code !== "NO_GROUP") throw error;
+      else if (error.code === "NO_GROUP") this.#sources.noteDeletion();
+      else throw error;
       return this.#holdings.verify(settler);
     }
     if (this.#isFailing) this.#client.log("the worker gets jobs again");
@@ -209,9 +213,9 @@ export class Worker implements AsyncDisposable {
     const now = performance.now();
     this.#keeper.beat();
     this.#holdings.tick(now, now - plannedAt > TICK_MS ? now - plannedAt : 0);
-    if (this.#isStopping && this.#holdings.running === 0) {
-      this.#giveUpAt = Math.min(this.#giveUpAt, now + PATIENCE_AT_STOP_MS);
-      if (now >= this.#giveUpAt) this.#holdings.giveUp();
+    if (this.#isStopping && this.#holdings.running === this.#holdings.lost) {
+      this.#drainedAt = Math.min(this.#drainedAt, now);
+      if (now - this.#drainedAt >= PATIENCE_AT_STOP_MS) this.#holdings.giveUp();
     }
     const settler = this.#links[1];
     if (settler !== undefined && now - this.#checkedAt >= CHECK_INTERVAL_MS) {
