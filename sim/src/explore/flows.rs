@@ -129,7 +129,8 @@ impl World {
     }
 
     fn check_flow(&mut self, queue: &mut OwnQueue, model: &Model) -> Flow {
-        self.wait(SETTLED_MS)?;
+        // Readers get the follow-up when it is replicated, which `--store-interval` delays.
+        self.wait(SETTLED_MS + self.machine.config.store_interval_ms)?;
         let Some((shown, follow_ups)) = self.look_at_flow(queue)? else { return Ok(()) };
         self.history.excuses.check(PROMISE);
         self.history.count(if model.is_complete() { "flows that are done" } else { "flows that go on" });
