@@ -3,7 +3,9 @@
 use super::listing::{Listing, ListingContent};
 use super::metrics::{MetricCollector, OfBroker};
 use super::{Broker, BrokerTaskResult, kafka, paired, provisioning};
-use crate::api::{Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, TopicRef, broker_configs, command, name_of};
+use crate::api::{
+    Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, Request, TopicRef, broker_configs, command, name_of,
+};
 use crate::budget::meter;
 use crate::coordinator::NotDone;
 use crate::error::{Code, RequestError};
@@ -14,6 +16,7 @@ use crate::operation::{HandlerOutcome, HandlerResult, Operation, ReplyAt, Wait, 
 use crate::partition::{ReadSource, ReadyRead};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
+use core::mem;
 
 impl Broker {
     #[inline(never)]
@@ -275,5 +278,48 @@ impl Broker {
             deadline,
             request: Some(Box::new(command::Await { awaited, wait_ms, is_poll }.into())),
         }))
+    }
+
+    /// TAKE: asks several work queues in the client's order, and the first one with jobs answers (P15). They are asked
+    /// and the operation is parked in one step, so no wake-up is lost.
+    ///
+    /// `reserves` has a RESERVE for each queue. An error of one of them has its number as `part`.
+    fn take(&mut self, op: &Operation, reserves: &[Request], wait_ms: u64) -> HandlerResult {
+        // A new queue of the same name uses the same positions. The worker would take its old jobs for the new ones.
+        if mem::take(&mut op.caller.usage().has_lost_queue) {
+            let message = "a work queue of this worker was deleted; extend the running jobs to learn which are left, \
+                           and ask again";
+            return Err(RequestError::new(Code::NoGroup, message));
+        }
+        if reserves.len() > 1
+            && let Some(pause) = self.partitions.pause_for_suspect(&self.cx, op, reserves, wait_ms)
+        {
+            return Ok(pause);
+        }
+        let now = self.cx.now();
+        let mut deadline = op.deadline.unwrap_or(now.after_ms(wait_ms.min(self.cx.config.fetch_wait_ms_max)));
+        let mut causes = Vec::new();
+        for (place, reserve) in (1..).zip(reserves) {
+            self.cx.io.spend(meter::REQUEST);
+            let op = Operation { knows_partitions: true, place_in_take: Some(place), ..op.clone() };
+            let outcome = self.route_to_partitions(&op, reserve);
+            match outcome.map_err(|error| RequestError { part: Some(place.into()), ..error })? {
+                HandlerOutcome::Wait(wait) => {
+                    deadline = wait.deadline.map_or(deadline, |own| own.min(deadline));
+                    causes.extend(wait.causes);
+                }
+                // This queue names nothing to wait for, so the client has to ask again.
+                HandlerOutcome::Done(_) => deadline = now,
+                delivery => return Ok(delivery),
+            }
+        }
+        if deadline <= now {
+            return Ok(HandlerOutcome::Done(Reply::no_messages()));
+        }
+        causes.sort_unstable();
+        causes.dedup();
+        causes.retain(|cause| *cause != WakeCondition::Rotation);
+        causes.push(WakeCondition::Rotation);
+        Ok(HandlerOutcome::Wait(Wait { causes, deadline: Some(deadline), request: None }))
     }
 }

@@ -29,7 +29,6 @@ mod routing;
 mod schedules;
 mod state_log;
 mod superseded;
-mod taking;
 mod waits;
 
 pub use crate::io::compute::{Computation, Computed};

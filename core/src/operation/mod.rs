@@ -45,7 +45,7 @@ pub(crate) struct Operation {
     pub(crate) knows_partitions: bool,
     /// It was passed to one partition, but takes the messages of any (`partition/rotation.rs`).
     pub(crate) is_in_rotation: bool,
-    /// It is the RESERVE for the queue with this number, counted from 1, of a TAKE (`broker/taking.rs`).
+    /// It is the RESERVE for the queue with this number, counted from 1, of a TAKE.
     pub(crate) place_in_take: Option<u16>,
     /// It is a [change](crate::api::change) in a pair. Its session waits for the copies, so its result
     /// is due when it is durable.

@@ -11,22 +11,24 @@
 //! ordinary failures don't slow a worker down. Kafka's clients also release jobs that they have not begun.
 //!
 //! A lone job whose last worker has died is a *suspect*. A worker with several queues runs it alone among the jobs of
-//! all, because it would end those too (`broker/taking.rs`).
+//! all, because it would end those too.
 //!
 //! Redis's consumers keep the jobs that have failed, so they would wait for ever. Only the first rule holds for them.
 
 use super::Queue;
 use super::callers::Callers;
 use super::ledger::LeaseTable;
-use crate::api::Reply;
+use crate::api::{Reply, Request};
 use crate::budget::meter;
 use crate::context::Context;
 use crate::format::journal::Reason;
+use crate::format::names;
 use crate::operation::{Caller, Consumer, HandlerOutcome, Operation, WakeCondition};
 use crate::ordered::OrderedMap;
-use crate::partition::Partition;
 use crate::partition::topic::PartitionState;
+use crate::partition::{Partition, Partitions};
 use crate::units::{Instant, Offset};
+use alloc::vec::Vec;
 
 /// How long a request waits while its worker has to finish jobs. Their confirmations may be queued behind it.
 const PAUSE_MS: u64 = 20;
@@ -168,22 +170,53 @@ impl Queue {
     }
 }
 
+impl Partitions {
+    /// The outcome of a TAKE with these RESERVEs while a suspect has to run alone among the jobs of all its queues.
+    pub(crate) fn pause_for_suspect(
+        &self,
+        cx: &Context,
+        op: &Operation,
+        reserves: &[Request],
+        wait_ms: u64,
+    ) -> Option<HandlerOutcome> {
+        let mut logs = Vec::new();
+        for reserve in reserves {
+            let (topic, queue) = (reserve.topic()?, names::folder(reserve.group()?));
+            logs.extend(self.logs_of(topic).into_iter().map(|log| (log, queue.clone())));
+        }
+        cx.io.spend(logs.len() as u64 * meter::TOPIC);
+        let (mut is_due, mut may_run) = (false, false);
+        for (log, queue) in &logs {
+            is_due |= log.is_suspect_due(cx, queue, &op.caller);
+            may_run |= log.has_suspects(queue);
+        }
+        if !is_due && !may_run {
+            return None;
+        }
+        let mut load = WorkerLoad::Nothing;
+        for (log, queue) in &logs {
+            load = load.max(log.load_for_other_queues(cx, queue, op));
+        }
+        load.pause(cx, op, is_due, wait_ms)
+    }
+}
+
 /// What a TAKE asks of each log. `queue` is the folder of a work queue, which may be missing.
 impl Partition {
     /// A suspect that waits for a limit must not hold up the other queues.
-    pub(crate) fn is_suspect_due(&self, cx: &Context, queue: &str, caller: &Caller) -> bool {
+    fn is_suspect_due(&self, cx: &Context, queue: &str, caller: &Caller) -> bool {
         let worker = caller.usage().worker;
         self.queues.find(queue).is_some_and(|queue| {
             queue.is_suspect_due(cx, &self.topic, worker) && queue.can_deliver_to(cx, &self.topic, worker)
         })
     }
 
-    pub(crate) fn has_suspects(&self, queue: &str) -> bool {
+    fn has_suspects(&self, queue: &str) -> bool {
         self.queues.find(queue).is_some_and(|queue| queue.lone_jobs.0.values().any(|is_suspect| *is_suspect))
     }
 
     /// What the caller's worker has here. To other queues, only a suspect is more than an ordinary job.
-    pub(crate) fn load_for_other_queues(&self, cx: &Context, queue: &str, op: &Operation) -> WorkerLoad {
+    fn load_for_other_queues(&self, cx: &Context, queue: &str, op: &Operation) -> WorkerLoad {
         match self.queues.find(queue).map(|queue| queue.worker_load(cx, &op.caller, op.received)) {
             Some(WorkerLoad::LoneJob) => WorkerLoad::Jobs,
             load => load.unwrap_or_default(),
